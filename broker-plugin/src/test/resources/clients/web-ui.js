@@ -1044,6 +1044,99 @@ const scenarios = {
     await window.close();
   },
 
+  async stuck(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    const row = key => page.locator('.stuck tbody tr', {hasText: key});
+    const press = (where, name) => where.getByRole('button', {name, exact: true}).click();
+    const dialog = page.locator('dialog[open]');
+    await window.login();
+    await page.locator('.banner', {hasText: 'Queues with stuck keys'}).getByRole('link', {name: 'orders'}).click();
+    await page.locator('.badge.bad', {hasText: '3 stuck keys'}).waitFor();
+    await press(await unfold(page, 'Get messages'), 'Get');
+    await page.getByText('No message can be fetched now: all 30 that are ready').waitFor();
+    await press(row('customer-13'), 'Peek');
+    await page.locator('.message', {hasText: 'customer-13'}).waitFor();
+    await page.getByText('Give each thread its own x-member-id').waitFor();
+    assert.match(await page.getByRole('link', {name: 'worker-0'}).getAttribute('href'), /^#\/connections\//);
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      await page.screenshot({path: path.join(shots, `stuck-${width}.png`), fullPage: true});
+    }
+
+    window.expected.add(409);
+    await press(row('(none)'), 'Skip…');
+    await press(dialog, 'Skip');
+    await press(dialog, 'Drop');
+    await page.getByText('The message was dropped.').waitFor();
+    await api('PUT', ['queues', '/', 'dead'], {durable: true});
+    await api('POST', ['bindings', '/', 'e', 'amq.fanout', 'q', 'dead'], {});
+    await press(row('customer-13'), 'Skip…');
+    await press(dialog, 'Skip');
+    await page.getByText('The message was dead-lettered.').waitFor();
+    await press(row('<img'), 'Retry');
+    const pause = await unfold(page, 'Pause a key');
+    await pause.getByLabel('Key to pause').fill('customer-7');
+    await press(pause, 'Pause the key');
+    await press(row('customer-7'), 'Resume');
+    await page.locator('.badge.good', {hasText: 'running'}).waitFor();
+
+    const weight = await unfold(page, 'Set a member’s weight');
+    await weight.getByLabel('Member id').fill('worker-0');
+    await weight.getByLabel('Member weight').fill('3');
+    await press(weight, 'Preview…');
+    await press(dialog, 'Apply');
+    await page.getByText('3 (operator)').waitFor();
+
+    await window.visit('queues', '/', 'dead');
+    await page.getByRole('heading', {name: 'dead', exact: true}).waitFor();
+    await press(await unfold(page, 'Peek at a message'), 'Peek');
+    await page.locator('.message', {hasText: 'x-death'}).waitFor();
+    await press(await unfold(page, 'Return dead letters'), 'Redrive…');
+    await press(dialog, 'Return');
+    await page.getByText('Returned 1 of 1 message.').waitFor();
+    await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'orders'])).message_stats.ack, 29));
+    await window.close();
+  },
+
+  async types(browser) {
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('queues');
+    let form = await unfold(page, 'Declare a queue');
+    await form.getByLabel('Name', {exact: true}).fill('orders');
+    await form.getByLabel('Type', {exact: true}).selectOption('elastic, quorum');
+    await form.getByLabel('Key header').fill('customer');
+    await form.getByRole('button', {name: 'Declare'}).click();
+    await page.getByText('Queue orders declared.').waitFor();
+    assert.deepStrictEqual(
+      (await api('GET', ['queues', '/', 'orders'])).arguments,
+      {'x-queue-type': 'quorum', 'x-elastic': true, 'x-hash-header': 'customer'},
+    );
+
+    await api('PUT', ['vhost-limits', '/', 'max-queues'], {value: 9});
+    await window.visit('limits');
+    await page.locator('tr', {hasText: 'max-queues'}).getByRole('button', {name: 'Remove'}).click();
+    form = await unfold(page, 'Set a user limit');
+    await form.getByLabel('User').fill('guest');
+    await form.getByLabel('Value').fill('7');
+    await form.getByRole('button', {name: 'Set'}).click();
+    await page.locator('tr', {hasText: /guest.*max-connections.*7/}).waitFor();
+    await page.locator('tr', {hasText: 'max-queues'}).waitFor({state: 'detached'});
+
+    await api('PUT', ['exchanges', '/', 'later'], {type: 'x-delayed-message', arguments: {'x-delayed-type': 'fanout'}});
+    const message = {properties: {headers: {'x-delay': 3_600_000}}, routing_key: '', payload: '', payload_encoding: 'string'};
+    await api('POST', ['exchanges', '/', 'later', 'publish'], message);
+    await window.visit('exchanges', '/', 'later');
+    await page.getByRole('link', {name: 'peek with due times'}).click();
+    await (await unfold(page, 'Peek at a message')).getByRole('button', {name: 'Peek'}).click();
+    await page.locator('.message', {hasText: /Due\d/}).waitFor();
+    await window.close();
+  },
+
   async ignored(browser) {
     await api('PUT', ['exchanges', '/', 'ring'], {type: 'x-consistent-hash', arguments: {[HOSTILE]: 1}});
     await api('POST', ['bindings', '/', 'e', 'ring', 'q', 'orders'], {routing_key: '1', arguments: {region: 'eu'}});

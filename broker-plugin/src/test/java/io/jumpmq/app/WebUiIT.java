@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultConsumer;
+import com.rabbitmq.client.DeliverCallback;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.ElasticScene;
 import io.jumpmq.testing.Timeouts;
@@ -16,6 +17,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -226,6 +229,39 @@ class WebUiIT {
             }
             play("hotKeys", broker);
         }
+    }
+
+    @Test
+    void findsAStuckKeyAndFreesIt() throws Exception {
+        Map<String, Object> retries = Map.of(
+                "x-delayed-retry-type", "all",
+                "x-delayed-retry-min", 3_600_000,
+                "x-dead-letter-exchange", "amq.fanout");
+        try (JumpMq broker =
+                        JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+                ElasticScene scene = new ElasticScene(broker, "orders", retries);
+                Connection connection = connect(broker)) {
+            Channel channel = connection.createChannel();
+            Set<String> failed = ConcurrentHashMap.newKeySet();
+            DeliverCallback failsOncePerKey = (tag, delivery) -> {
+                if (failed.add(
+                        delivery.getProperties().getHeaders().get("customer").toString())) {
+                    channel.basicReject(delivery.getEnvelope().getDeliveryTag(), true);
+                } else {
+                    channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+                }
+            };
+            for (int thread = 0; thread < 2; thread++) {
+                channel.basicConsume("orders", false, Map.of("x-member-id", "worker-0"), failsOncePerKey, tag -> {});
+            }
+            scene.publish(10, "customer-13", "<img src=x onerror=\"window.hacked=1\">", "");
+            play("stuck", broker);
+        }
+    }
+
+    @Test
+    void declaresQueuesByTypeAndSetsLimits() throws Exception {
+        play("types");
     }
 
     @Test

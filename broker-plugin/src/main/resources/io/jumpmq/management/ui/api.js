@@ -37,10 +37,12 @@ function segment(text) {
  * Asks the broker.
  *
  * @param path the names of the path below `api/`, not encoded
+ * @param query an object, whose empty values are left out, or URLSearchParams
  * @returns the document, or null when the answer has none
  */
 export async function call(method, path, { query = {}, body, headers = {}, signal } = {}) {
-    const parameters = new URLSearchParams(Object.entries(query).filter(([, value]) => value !== null && value !== ""));
+    const given = Object.entries(query).filter(([, value]) => value !== null && value !== "");
+    const parameters = query instanceof URLSearchParams ? query : new URLSearchParams(given);
     const url = `api/${path.map(segment).join("/")}${parameters.size > 0 ? `?${parameters}` : ""}`;
     let response;
     try {

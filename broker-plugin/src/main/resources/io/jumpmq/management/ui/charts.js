@@ -75,7 +75,7 @@ function draw(host, { title, series, format }) {
     const anchor = ["start", "middle", "end"];
     patch(
         host,
-        h("h3", null, title),
+        h("h2", null, title),
         svg(
             "svg",
             { class: "chart", width, height: HEIGHT, viewBox: `0 0 ${width} ${HEIGHT}`, role: "img", "aria-label": `${title}: ${told}` },

@@ -3,9 +3,11 @@
 import { comparison, swatch } from "./charts.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration, percent } from "./format.js";
-import { badge, card, facts, table, warning } from "./parts.js";
+import { memberWeightForm } from "./member-weights.js";
+import { badge, card, facts, folded, table, warning } from "./parts.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { KeyTester } from "./ring-keys.js";
+import { href } from "./routes.js";
 
 const STATES = { active: "good", absent: "change" };
 const MOST_ROWS = 200;
@@ -64,6 +66,7 @@ export class ElasticMembers {
     #path;
     #tones = new Tones();
     #queue = null;
+    #consumers = [];
     #marked = null;
     #figure = h("div", { class: "figure" });
     #members = h("div");
@@ -79,15 +82,17 @@ export class ElasticMembers {
         this.#view = view;
         this.#path = ["queues", vhost, name, "members"];
         const tester = new KeyTester(view, this.#path, found => this.#location(found), found => this.#mark(found?.owner ? keyOfMember(found.owner) : null));
+        const weights = folded("Set a member’s weight", memberWeightForm(view, this.#path));
         this.#cards = [
-            h("div", { class: "members" }, this.#shares, card("Members", this.#members)),
+            h("div", { class: "members" }, this.#shares, card("Members", this.#members, weights)),
             h("div", { class: "columns" }, card("Hot keys", this.#hotKeys), card("Hand-overs that wait", this.#handOvers)),
             h("div", { class: "columns" }, card("Longest lines", this.#lines), card("Where does a key go?", tester.element)),
         ];
     }
 
     /** Shows the members as they are now, or nothing if the queue is not elastic or is down. */
-    async update(isAvailable) {
+    async update(isAvailable, consumers = []) {
+        this.#consumers = consumers;
         this.#queue = isAvailable ? await this.#fetch() : null;
         if (this.#queue === null) {
             this.element.replaceChildren();
@@ -97,7 +102,11 @@ export class ElasticMembers {
         if (!this.element.hasChildNodes()) {
             this.element.append(...this.#cards);
         }
-        patch(this.banner, skewWarning(this.#queue) || hotKeyWarning(this.#queue));
+        patch(
+            this.banner,
+            skewWarning(this.#queue) || hotKeyWarning(this.#queue),
+            this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text)),
+        );
         this.#shares.hidden = this.#queue.balance === "free";
         this.#drawMembers();
         this.#drawFigure();
@@ -127,6 +136,15 @@ export class ElasticMembers {
         return id === null ? "–" : [swatch(this.#tones.of(keyOfMember(id))), h("bdi", null, id)];
     }
 
+    /** Its name, as a link to its active consumer's connection if tag and id identify that. */
+    #link({ id, named, consumer_tags }) {
+        const [consumer, other] = this.#consumers.filter(
+            one => one.consumer_tag === consumer_tags[0] && (!named || String(one.arguments?.["x-member-id"]) === id),
+        );
+        const connection = !other && consumer?.channel_details?.connection_name;
+        return connection ? h("a", { href: href("connections", connection) }, this.#name(id)) : this.#name(id);
+    }
+
     #drawFigure() {
         const ring = asRing(this.#queue);
         patch(
@@ -154,7 +172,7 @@ export class ElasticMembers {
                 comparison(member.target_load, member.load, scale, this.#tones.of(keyOfMember(member.id))),
         ];
         const columns = [
-            { title: "Member", cell: member => this.#name(member.id) },
+            { title: "Member", cell: member => this.#link(member) },
             {
                 title: "State",
                 cell: member => [
@@ -168,11 +186,11 @@ export class ElasticMembers {
                 minor: true,
                 cell: member => [count(member.weight), Object.hasOwn(weights, member.id) && h("small", null, " (operator)")],
             },
-            { title: "Keys", numeric: true, minor: true, cell: member => percent(balance === "free" ? null : member.share) },
-            { title: "Load / target", numeric: true, cell: load },
             { title: "Ready", numeric: true, cell: member => count(member.messages_ready) },
             { title: "Unacked", numeric: true, minor: true, cell: member => count(member.messages_unacknowledged) },
-            { title: "Oldest", numeric: true, minor: true, cell: member => duration(member.oldest_milliseconds) },
+            { title: "Oldest", numeric: true, cell: member => duration(member.oldest_milliseconds) },
+            { title: "Keys", numeric: true, minor: true, cell: member => percent(balance === "free" ? null : member.share) },
+            { title: "Load / target", numeric: true, cell: load },
         ];
         patch(
             this.#members,

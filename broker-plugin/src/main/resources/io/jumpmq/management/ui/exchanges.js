@@ -119,6 +119,13 @@ function declareForm(view) {
     });
 }
 
+function delayFacts(vhost, { messages_delayed, holding_queue }) {
+    return [
+        ["Delayed messages", count(messages_delayed)],
+        ["Holding queue", h("a", { href: href("queues", vhost, holding_queue) }, "Replicas, and peek with due times")],
+    ];
+}
+
 export function exchangePage(view) {
     const [vhost, name] = view.names;
     const isDefault = name === "amq.default";
@@ -152,7 +159,7 @@ export function exchangePage(view) {
             facts([
                 ["Virtual host", vhost],
                 ["Type", exchange.type],
-                ...(exchange.holding_queue ? [["Delayed messages", count(exchange.messages_delayed)]] : []),
+                ...(exchange.holding_queue ? delayFacts(vhost, exchange) : []),
                 ["Features", features(exchange)],
                 ["Arguments", jsonText(exchange.arguments)],
             ]),

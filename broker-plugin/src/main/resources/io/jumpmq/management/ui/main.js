@@ -8,6 +8,7 @@ import { current, href, replaceQuery } from "./routes.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./clients.js";
 import { definitionsPage } from "./definitions.js";
 import { exchangePage, exchangesPage } from "./exchanges.js";
+import { limitsPage } from "./limits.js";
 import { nodePage, nodesPage } from "./nodes.js";
 import { overviewPage } from "./overview.js";
 import { policiesPage } from "./policies.js";
@@ -36,6 +37,7 @@ const PAGES = {
     users: { title: "Users", list: usersPage, one: userPage, names: 1, tags: ["administrator"] },
     policies: { title: "Policies", list: policiesPage, tags: ["administrator", "policymaker"] },
     vhosts: { title: "Virtual hosts", list: vhostsPage },
+    limits: { title: "Limits", list: limitsPage, tags: ["administrator"] },
     definitions: { title: "Definitions", list: definitionsPage, tags: ["administrator"] },
 };
 
@@ -91,6 +93,7 @@ class View {
     /** Calls this now, and again every few seconds while the page is looked at. */
     live(update) {
         this.update = update;
+        patch(this.problem, h("p", { class: "muted", role: "status" }, "Loading…"));
         return this.refresh();
     }
 

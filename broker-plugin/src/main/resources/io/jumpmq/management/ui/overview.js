@@ -8,6 +8,7 @@ import { nodesTable } from "./nodes.js";
 import { incomplete, ringsBanner, routersBanner } from "./outage.js";
 import { card, table } from "./parts.js";
 import { href } from "./routes.js";
+import { stuckQueuesBanner } from "./stuck.js";
 
 const RATES = [
     ["publish", "Published", 0],
@@ -64,7 +65,7 @@ export function overviewPage(view) {
             view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
         ]);
         const dropped = overview.message_drops && Object.values(overview.message_drops).reduce((sum, total) => sum + total, 0);
-        patch(outage, ringsBanner(rings), routersBanner(routers), incomplete(overview.unanswered_nodes));
+        patch(outage, ringsBanner(rings), routersBanner(routers), stuckQueuesBanner(overview.stuck_queues), incomplete(overview.unanswered_nodes));
         patch(drops, dropTable.next(overview));
         const stats = overview.message_stats ?? {};
         patch(identity, `${overview.cluster_name} · ${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);

@@ -37,7 +37,7 @@ export function table({ caption, columns, rows, key, sort, total, empty = "None.
     const totals = total && columns.some(column => column.total);
     return h(
         "div",
-        { class: "scroll", tabindex: 0, role: "region", "aria-label": caption },
+        { class: "scroll", tabindex: 0, role: "group", "aria-label": caption },
         h(
             "table",
             null,

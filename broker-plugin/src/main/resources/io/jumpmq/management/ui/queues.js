@@ -11,11 +11,13 @@ import { bytes, count, rate } from "./format.js";
 import { autoAckNote, ignoredNotes } from "./ignored.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
+import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
 import { isDown, outageBanner, stateBadge } from "./outage.js";
 import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { href } from "./routes.js";
+import { stuckBadge, StuckKeys } from "./stuck.js";
 import { vhostChoice } from "./vhosts.js";
 
 const RATES = [
@@ -41,7 +43,7 @@ function features(queue) {
     ]);
 }
 
-const state = queue => stateBadge(queue.state);
+const state = queue => (queue.state === "running" && stuckBadge(queue.stuck_keys)) || stateBadge(queue.state);
 
 /** A queue's counts; none while it is down, when the broker repeats the last ones that it received. */
 const current = queue => (isDown(queue) ? {} : queue);
@@ -92,7 +94,35 @@ export function queuesPage(view) {
     view.add(folded("Declare a queue", declareForm(view)));
 }
 
+const TYPES = {
+    "default of the virtual host": {},
+    classic: { "x-queue-type": "classic" },
+    quorum: { "x-queue-type": "quorum" },
+    "elastic, classic": { "x-queue-type": "classic", "x-elastic": true },
+    "elastic, quorum": { "x-queue-type": "quorum", "x-elastic": true },
+};
+
+/** The fields for a queue's type. `addTo(args)` returns all arguments of the declaration. */
+function typeFields() {
+    const header = textInput({});
+    const headerField = field("Key header", header, "Leave empty to use the routing key.");
+    const type = choice(Object.keys(TYPES), { onchange: () => (headerField.hidden = !TYPES[type.value]["x-elastic"]) });
+    const hint = "A quorum queue is replicated. An elastic queue spreads keys over its consumers, each key in order.";
+    headerField.hidden = true;
+    const addTo = args => {
+        const hasHeader = !headerField.hidden && header.value !== "";
+        const own = { ...TYPES[type.value], ...(hasHeader && { "x-hash-header": header.value }) };
+        const conflict = Object.keys(own).find(name => Object.hasOwn(args, name) && args[name] !== own[name]);
+        if (conflict) {
+            throw new Error(`The argument ${conflict} contradicts the fields above it.`);
+        }
+        return { ...own, ...args };
+    };
+    return { elements: [field("Type", type, hint), headerField], addTo };
+}
+
 function declareForm(view) {
+    const type = typeFields();
     const vhost = vhostChoice(view);
     const name = textInput({ required: true });
     const durable = checkbox("Durable", {});
@@ -101,10 +131,10 @@ function declareForm(view) {
     const args = argumentsEditor("Arguments", QUEUE_ARGUMENTS);
     return form({
         button: "Declare",
-        fields: [field("Virtual host", vhost), field("Name", name), durable.element, autoDelete.element, args.element],
+        fields: [field("Virtual host", vhost), field("Name", name), type.elements, durable.element, autoDelete.element, args.element],
         submit: async () => {
             await view.send("PUT", ["queues", vhost.value, name.value], {
-                body: { durable: durable.input.checked, auto_delete: autoDelete.input.checked, arguments: args.value() },
+                body: { durable: durable.input.checked, auto_delete: autoDelete.input.checked, arguments: type.addTo(args.value()) },
             });
             notice(`Queue ${name.value} declared.`);
             await view.refresh();
@@ -118,6 +148,7 @@ export function queuePage(view) {
     const what = h("div");
     const replicas = h("div");
     const members = new ElasticMembers(view, vhost, name);
+    const stuck = new StuckKeys(view, vhost, name);
     const depths = h("div", { class: "plot" });
     const rates = h("div", { class: "plot" });
     const consumers = h("div");
@@ -127,6 +158,7 @@ export function queuePage(view) {
     view.add(
         warnings,
         members.banner,
+        stuck.element,
         card("Queue", what),
         members.element,
         replicas,
@@ -134,7 +166,10 @@ export function queuePage(view) {
         card("Consumers", consumers),
         card("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
         folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
+        folded("Peek at a message", peekForm(view, vhost, name)),
         folded("Get messages", getForm(view, vhost, name)),
+        stuck.pauseForm,
+        folded("Return dead letters to their origin", redriveForm(view, vhost, name)),
         folded("Move messages to another exchange", moveForm(view, vhost, name)),
         folded("Purge or delete this queue", purgeForm(view, vhost, name), deleteForm(view, vhost, name)),
     );
@@ -144,6 +179,7 @@ export function queuePage(view) {
             view.get(["queues", vhost, name, "bindings"]),
         ]);
         const known = current(queue);
+        queue.stuck_keys = await stuck.update(known);
         patch(warnings, banners(queue));
         patch(replicas, replicasCard(queue));
         patch(
@@ -192,7 +228,7 @@ export function queuePage(view) {
             }),
         );
         patch(bindings, bindingsTable(view, { caption: "Bindings", side: "source", bindings: bound }));
-        await members.update(queue.elastic && !isDown(queue));
+        await members.update(queue.elastic && !isDown(queue), queue.consumer_details);
     });
 }
 
@@ -216,29 +252,13 @@ function getForm(view, vhost, name) {
                 const messages = await view.send("POST", ["queues", vhost, name, "get"], {
                     body: { count: Number(amount.value), ackmode: mode.value, encoding: encoding.value, truncate: 50_000 },
                 });
-                result.replaceChildren(
-                    ...(messages.length === 0 ? [h("p", { class: "empty" }, "The queue is empty.")] : messages.map(shownMessage)),
-                );
+                const reason = messages.length === 0 && whyNoMessage(await view.get(["queues", vhost, name]));
+                result.replaceChildren(...(reason ? [h("p", { class: "empty" }, reason)] : messages.map(shownMessage)));
                 await view.refresh();
             },
         }),
         result,
     ];
-}
-
-function shownMessage(message, index) {
-    return h(
-        "article",
-        { class: "message", "aria-label": `Message ${index + 1}` },
-        facts([
-            ["Exchange", message.exchange === "" ? "(default exchange)" : message.exchange],
-            ["Routing key", h("code", null, message.routing_key)],
-            ["Redelivered", message.redelivered ? "yes" : "no"],
-            ["Properties", jsonText(message.properties)],
-            ["Payload", `${bytes(message.payload_bytes)}, ${message.payload_encoding === "base64" ? "base64" : "text"}`],
-        ]),
-        h("pre", { tabindex: 0 }, message.payload),
-    );
 }
 
 // The broker moves so many at a time.
@@ -281,7 +301,8 @@ function moveForm(view, vhost, name) {
                 moved += last;
             }
             const told = `${count(moved)} ${moved === 1 ? "message" : "messages"} moved to ${exchange.value}`;
-            notice(stopped === null ? `${told}.` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
+            const rest = moved < wanted ? ` ${whyNoMessage(await view.get(["queues", vhost, name]))}` : "";
+            notice(stopped === null ? `${told}.${rest}` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
             await view.refresh();
         },
     });

@@ -45,10 +45,10 @@ const COLUMNS = [
     { title: "Role", cell: replica => replica.role },
     { title: "State", cell: stateBadge },
     { title: "Lag", numeric: true, cell: lag },
-    { title: "Catch-up", cell: progress },
+    { title: "Catch-up", minor: true, cell: progress },
 ];
 
-const ZONE = { title: "Zone", cell: replica => replica.zone };
+const ZONE = { title: "Zone", minor: true, cell: replica => replica.zone };
 
 /** The replicas of one queue; nothing for a classic queue. */
 export function replicasCard({ replication }) {

@@ -213,9 +213,9 @@ export function ringPage(view) {
             card("Where does a key go?", tester.element),
             card("Uniformity", judged),
         ),
+        card("Hot keys", hot),
         replicas,
         nodes,
-        card("Hot keys", hot),
         card("Change history", history),
     );
     view.live(async () => {

@@ -1,0 +1,47 @@
+// The limits of virtual hosts and users.
+
+import { h, patch } from "./dom.js";
+import { count } from "./format.js";
+import { attempt, card, choice, field, folded, form, notice, table, textInput } from "./parts.js";
+import { vhostChoice } from "./vhosts.js";
+
+/** Adds the limits of one kind of owner, and returns the function that updates them. */
+function section(view, { kind, noun, owner, names }) {
+    const resource = `${kind}-limits`;
+    const list = h("div");
+    const name = choice(names);
+    const value = textInput({ type: "number", min: 0, required: true });
+    const change = async (method, path, body) => {
+        await view.send(method, [resource, ...path], { body });
+        notice(`Limit ${path[1]} of ${path[0]} ${body ? "set" : "removed"}.`);
+        await view.refresh();
+    };
+    const remove = row => attempt(() => change("DELETE", row.path));
+    const columns = [
+        { title: noun, cell: row => row.path[0] },
+        { title: "Limit", cell: row => row.path[1] },
+        { title: "Value", numeric: true, cell: row => (row.limit < 0 ? "unlimited" : count(row.limit)) },
+        { title: "Actions", cell: row => h("button", { type: "button", onclick: () => remove(row) }, "Remove") },
+    ];
+    const editor = form({
+        button: "Set",
+        fields: [field(noun, owner), field("Limit", name), field("Value", value)],
+        submit: () => change("PUT", [owner.value, name.value], { value: Number(value.value) }),
+    });
+    view.add(card(`${noun} limits`, list, folded(`Set a ${noun.toLowerCase()} limit`, editor)));
+    return async () => {
+        const rows = (await view.get([resource])).flatMap(item =>
+            Object.entries(item.value).map(([key, limit]) => ({ path: [item[kind], key], limit })),
+        );
+        patch(list, table({ caption: `${noun} limits`, columns, rows, key: row => JSON.stringify(row.path) }));
+    };
+}
+
+export function limitsPage(view) {
+    view.title("Limits");
+    const updates = [
+        { kind: "vhost", noun: "Virtual host", owner: vhostChoice(view), names: ["max-connections", "max-queues"] },
+        { kind: "user", noun: "User", owner: textInput({ required: true }), names: ["max-connections", "max-channels"] },
+    ].map(limits => section(view, limits));
+    view.live(() => Promise.all(updates.map(update => update())));
+}

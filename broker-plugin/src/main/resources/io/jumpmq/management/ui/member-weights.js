@@ -1,0 +1,35 @@
+// Sets the weight of an elastic queue's member, after showing what that moves.
+
+import { h } from "./dom.js";
+import { counted, percent } from "./format.js";
+import { confirm, field, form, notice, textInput } from "./parts.js";
+
+function effect({ moved, messages_moved, moved_message_share, moved_hot_keys = [], unknown_members }) {
+    return [
+        `${percent(moved)} of all keys move, with ${counted(messages_moved, "ready message")}.`,
+        moved_message_share > 0 && `They carry about ${percent(moved_message_share)} of the recent messages.`,
+        ...moved_hot_keys.map(hot => `The hot key ${hot.key} moves, with ${percent(hot.share)} of the messages.`),
+        unknown_members.length > 0 && "No member has this id now. The weight applies when one joins.",
+    ].map(text => text && h("p", null, text));
+}
+
+export function memberWeightForm(view, path) {
+    const member = textInput({ required: true });
+    const weight = textInput({ type: "number", min: 1, max: 10_000 });
+    return form({
+        button: "Preview…",
+        fields: [
+            field("Member id", member, "Its x-member-id."),
+            field("Member weight", weight, "Leave empty to return to the consumer’s own weight."),
+        ],
+        submit: async () => {
+            const body = { weights: { [member.value]: weight.value === "" ? null : Number(weight.value) } };
+            const preview = await view.send("POST", [...path, "preview"], { body });
+            if (await confirm({ title: "Change this weight?", told: effect(preview), button: "Apply" })) {
+                await view.send("PUT", [...path, "weights"], { body });
+                notice(`Weight of ${member.value} changed.`);
+                await view.refresh();
+            }
+        },
+    });
+}

@@ -1,0 +1,109 @@
+// Looking at a queue's messages, and returning dead letters.
+
+import { h, patch } from "./dom.js";
+import { bytes, count, counted, dateTime } from "./format.js";
+import { checkbox, confirm, facts, field, form, jsonText, table, textInput } from "./parts.js";
+
+/** A message that was fetched or peeked at. */
+export function shownMessage(message, index = 0) {
+    const encoding = message.payload_encoding === "base64" ? "base64" : "text";
+    return h(
+        "article",
+        { class: "message", "aria-label": `Message ${index + 1}` },
+        facts([
+            ["Exchange", message.exchange === "" ? "(default exchange)" : message.exchange],
+            ["Routing key", h("code", null, message.routing_key)],
+            "redelivered" in message && ["Redelivered", message.redelivered ? "yes" : "no"],
+            "due_at" in message && ["Due", dateTime(message.due_at)],
+            ["Properties", jsonText(message.properties)],
+            ["Payload", `${bytes(message.payload_bytes)}, ${encoding}`],
+        ]),
+        h("pre", { tabindex: 0 }, message.payload),
+    );
+}
+
+/** Why a get or a move found no message. */
+export function whyNoMessage({ messages_ready: ready, messages_unacknowledged: unacknowledged }) {
+    if (ready > 0) {
+        const cause = "wait for an acknowledgement, a retry, a paused key or a ring change";
+        return `No message can be fetched now: all ${count(ready)} that are ready ${cause}. Peek shows them.`;
+    }
+    return unacknowledged > 0 ? `No message is ready; unacknowledged: ${count(unacknowledged)}.` : "The queue is empty.";
+}
+
+/** The fields for a key. `value()` gives it as the API takes it, or null if it is empty. */
+export function keyFields(label, hint, attributes) {
+    const text = textInput(attributes);
+    const hex = checkbox("Hexadecimal bytes", {});
+    return {
+        elements: [field(label, text, hint), hex.element],
+        value: () => (text.value === "" ? null : { [hex.input.checked ? "hex" : "key"]: text.value }),
+    };
+}
+
+/** The first message of a key, which may be empty. */
+export function firstOfKey(view, vhost, name, key) {
+    return view.get(["queues", vhost, name, "keys", "first"], new URLSearchParams(key));
+}
+
+export function peekForm(view, vhost, name) {
+    const position = textInput({ type: "number", min: 1, max: 10_000, value: "1", required: true });
+    const key = keyFields("Or the first with key");
+    const result = h("div", { "aria-live": "polite" });
+    const submit = async () => {
+        patch(result);
+        const message = key.value()
+            ? await firstOfKey(view, vhost, name, key.value())
+            : await view.get(["queues", "quorum", vhost, name, "peek", position.value]);
+        patch(result, shownMessage(message));
+    };
+    const fields = [field("Position", position, "1 is the oldest. The message is not delivered."), key.elements];
+    return [form({ button: "Peek", fields, submit }), result];
+}
+
+/** Requests one batch after another until the page is left, and reports the totals after each. */
+async function redrive(view, path, body, report) {
+    const totals = { examined: 0, returned: new Map(), left: new Map() };
+    let cursor;
+    do {
+        const batch = await view.send("POST", path, { body: { ...body, cursor }, signal: view.left.signal });
+        totals.examined += batch.examined;
+        for (const part of ["returned", "left"]) {
+            for (const [name, messages] of Object.entries(batch[part])) {
+                totals[part].set(name, (totals[part].get(name) ?? 0) + messages);
+            }
+        }
+        cursor = batch.cursor;
+        report(totals, cursor === null);
+    } while (cursor !== null);
+    return totals;
+}
+
+function redriveReport(verb, { examined, returned, left }, isComplete = true) {
+    const total = [...returned.values()].reduce((sum, messages) => sum + messages, 0);
+    const messages = { title: "Messages", numeric: true, cell: row => count(row[1]) };
+    const list = (title, counts) =>
+        counts.size > 0 && table({ caption: title, columns: [{ title, cell: row => row[0] }, messages], rows: [...counts] });
+    return [
+        h("p", null, `${verb} ${count(total)} of ${counted(examined, "message")}${isComplete ? "." : " so far…"}`),
+        list("To queue", returned),
+        list("Left because", left),
+    ];
+}
+
+export function redriveForm(view, vhost, name) {
+    const key = keyFields("Only with key", "Leave empty for all. They go to the queues that they came from, in order.");
+    const result = h("div", { "aria-live": "polite" });
+    const run = (body, verb) =>
+        redrive(view, ["queues", vhost, name, "redrive"], body, (...now) => patch(result, redriveReport(verb, ...now)));
+    const submit = async () => {
+        const selection = key.value();
+        const plan = await run({ ...selection, dry_run: true }, "Would return");
+        const question = { title: "Return these messages?", told: redriveReport("Would return", plan), button: "Return" };
+        if (plan.returned.size > 0 && (await confirm(question))) {
+            await run(selection, "Returned");
+            await view.refresh();
+        }
+    };
+    return [form({ button: "Redrive…", fields: key.elements, submit }), result];
+}
