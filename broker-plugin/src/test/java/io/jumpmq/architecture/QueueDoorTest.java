@@ -53,7 +53,7 @@ class QueueDoorTest {
                 .that()
                 .resideOutsideOfPackages(
                         "io.jumpmq.broker.runtime",
-                        "io.jumpmq.broker.queue",
+                        "io.jumpmq.broker.queue..",
                         "io.jumpmq.store.writer",
                         "io.jumpmq.cluster.replication")
                 .should()
@@ -64,6 +64,19 @@ class QueueDoorTest {
                 .resideInAnyPackage("io.jumpmq.store..", "io.jumpmq.cluster..")
                 .should()
                 .dependOnClassesThat(describe("run a queue", type -> type.isEquivalentTo(MessageQueue.class)))
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheWiringKnowsTheLegacyMove() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.jumpmq.cluster.legacy")
+                .and()
+                .doNotHaveSimpleName("ClusterQueues")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.jumpmq.cluster.legacy")
                 .check(CLASSES);
     }
 

@@ -73,14 +73,21 @@ final class Stamps {
     /** By origin, in the order of their last resumptions. */
     private final Map<Long, History> histories = new LinkedHashMap<>(0);
 
+    /** Saves the lookup for all but the first publish of a batch. */
+    private @Nullable History last;
+
     /** Null if the origin has not resumed. */
     @Nullable History of(long origin) {
-        return histories.get(origin);
+        if (last == null || last.origin.id() != origin) {
+            last = histories.get(origin);
+        }
+        return last;
     }
 
     /** Makes an origin resume before its next publish. */
     void forget(long origin) {
         histories.remove(origin);
+        last = null;
     }
 
     /** Whether only the log can tell what became of an origin's publishes. */
@@ -106,5 +113,6 @@ final class Stamps {
             histories.remove(histories.keySet().iterator().next());
         }
         histories.put(origin.id(), read);
+        last = read;
     }
 }

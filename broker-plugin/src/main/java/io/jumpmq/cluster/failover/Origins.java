@@ -2,6 +2,7 @@ package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.runtime.TransferLimits;
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /** This node's event loops as origins, and what they share across queues. */
 public final class Origins {
@@ -28,6 +30,7 @@ public final class Origins {
         final Pauses pauses;
         private long keptBytes;
         private long reportedBytes;
+        private @Nullable Message lastKept;
 
         private OriginLoop(Loop loop, Origin origin) {
             this.loop = loop;
@@ -35,8 +38,22 @@ public final class Origins {
             this.pauses = new Pauses(loop);
         }
 
-        /** Charges unanswered publishes to the memory budget; a negative amount releases them. */
-        void keep(long bytes) {
+        /** Charges a publish to the memory budget, once for all queues that it is routed to. Returns the charge. */
+        int keep(Message message) {
+            int bytes = message == lastKept ? 0 : message.footprint();
+            lastKept = message;
+            charge(bytes);
+            return bytes;
+        }
+
+        void release(Message message, int chargedBytes) {
+            if (message == lastKept) {
+                lastKept = null;
+            }
+            charge(-chargedBytes);
+        }
+
+        private void charge(long bytes) {
             keptBytes += bytes;
             long unreported = keptBytes - reportedBytes;
             if (Math.abs(unreported) >= REPORT_BYTES || (keptBytes == 0 && unreported != 0)) {

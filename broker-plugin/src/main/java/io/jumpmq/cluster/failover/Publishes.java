@@ -31,6 +31,7 @@ final class Publishes {
         long position = Resumption.NO_RESENDS;
 
         long sentMillis;
+        int chargedBytes;
 
         Kept(Message message, @Nullable Publication publication) {
             this.message = message;
@@ -95,7 +96,7 @@ final class Publishes {
         owner.refreshPosition();
         Kept publish = new Kept(message, publication);
         long number = kept.add(publish);
-        owner.origin.keep(message.footprint());
+        publish.chargedBytes = owner.origin.keep(message);
         if (leader != null && leader.takesWork()) {
             send(leader, number, publish);
         } else {
@@ -205,7 +206,10 @@ final class Publishes {
 
     private void finish(long number, Kept publish, PublishOutcome outcome) {
         release(number, publish);
-        if (publish.publication != null) {
+        if (publish.publication != null && outcome == PublishOutcome.ACCEPTED) {
+            publish.publication.accept(owner.loop);
+            return;
+        } else if (publish.publication != null) {
             publish.publication.answer(owner.loop, outcome);
             return;
         }
@@ -216,7 +220,7 @@ final class Publishes {
     }
 
     private void release(long number, Kept publish) {
-        owner.origin.keep(-publish.message.footprint());
+        owner.origin.release(publish.message, publish.chargedBytes);
         credit.answered(number);
     }
 }

@@ -302,7 +302,7 @@ public final class ClusterQueues implements QueuePlacement {
         } else {
             lane.askForReplies(
                     address,
-                    reply -> answer.receive(reply instanceof QueueReply.Answered<Boolean> told && told.value()));
+                    reply -> answer.receive(reply instanceof QueueReply.Answered<Boolean> awaited && awaited.value()));
         }
     }
 }

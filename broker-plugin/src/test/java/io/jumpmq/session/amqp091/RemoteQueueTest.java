@@ -364,6 +364,24 @@ class RemoteQueueTest {
     }
 
     @Test
+    void aMessageForSeveralQueuesIsChargedOnceUntilTheyAnswer() {
+        nodes.apply("other", nodes.far, nodes.far);
+        nodes.apply("other", nodes.far, near);
+        near.settle();
+        Message message =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[100_000]);
+        long before = near.broker().memory().heldBytes();
+        nodes.stall();
+        Loop loop = near.broker().loops().get(0);
+        loop.run(() -> List.of("far", "other")
+                .forEach(name -> near.vhost().requireQueue(name).port().publish(loop, message)));
+        near.settle();
+        assertThat(near.broker().memory().heldBytes() - before).isEqualTo(message.footprint());
+        nodes.goOn();
+        assertThat(near.broker().memory().heldBytes()).isEqualTo(before);
+    }
+
+    @Test
     void aLargeMessageGoesInParts() {
         byte[] body = new byte[5 * Lane.MAX_MESSAGE_BYTES / 2];
         new Random(1).nextBytes(body);

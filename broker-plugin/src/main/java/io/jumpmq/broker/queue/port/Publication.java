@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.loop.Sized;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.log.WriteBehindLog;
 
 /**
  * A message on its way to one or several queues whose publisher waits for their answers. Made, counted and settled on
@@ -132,6 +133,15 @@ public final class Publication implements Sized {
             case UNROUTABLE -> throw new IllegalArgumentException("a queue cannot answer " + outcome);
         };
         from.send(publisherLoop, answer, this);
+    }
+
+    /** As {@link #answer} with an acceptance, but without a message to the publisher's loop if the caller is on it. */
+    public void accept(Loop from) {
+        if (from == publisherLoop) {
+            answered(PublishOutcome.ACCEPTED);
+        } else {
+            answer(from, PublishOutcome.ACCEPTED);
+        }
     }
 
     /** Settles it at once, in place of the answers of its queues. On the publisher's loop. */
