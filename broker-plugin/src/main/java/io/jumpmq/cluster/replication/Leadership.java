@@ -19,7 +19,7 @@ final class Leadership {
     private final ReplicatingLog log;
     private final Serving serving;
 
-    /** Null while the queue has no replica set, which saves memory for the many classic queues that never move. */
+    /** Null in epoch 0, which saves memory for the many classic queues that never move. */
     private @Nullable Parts parts;
 
     private record Parts(Safety safety, Healing healing, Proposals proposals, InSyncPolicy inSync, HandOver handOver) {}
@@ -43,7 +43,7 @@ final class Leadership {
         this.serving = new Serving(shared, this, replica);
     }
 
-    /** Runs a queue that has no replica set. On the catalog's loop. */
+    /** Runs a queue in epoch 0. On the catalog's loop. */
     void serveUnreplicated() {
         serving.startUnreplicated();
     }

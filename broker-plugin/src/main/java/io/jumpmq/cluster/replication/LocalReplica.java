@@ -32,7 +32,7 @@ final class LocalReplica implements LogListener {
     /**
      * Opens the log. On the catalog's loop.
      *
-     * @param isUnreplicated whether the queue has no replica set, and so runs here at once
+     * @param isUnreplicated whether the queue is in epoch 0, and so runs here at once
      */
     LocalReplica(ReplicaLoop shared, QueueRecord queue, long storeId, boolean isUnreplicated) {
         this.shared = shared;

@@ -62,7 +62,7 @@ public final class Replicas implements ReplicationStatus {
         loops.forEach(shared -> catalogLoop.send(shared.loop, shared::setUnresponsive, nodes));
     }
 
-    /** A queue is new, or has other replicas or another leader. A queue without a replica set runs when this returns. */
+    /** A queue is new, or has other replicas or another leader. A queue in epoch 0 runs when this returns. */
     public void update(QueueRecord queue) {
         ReplicaSet set = queue.replicas();
         long storeId = storeIdHere(queue);
