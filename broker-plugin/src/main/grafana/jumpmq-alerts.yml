@@ -142,6 +142,13 @@ groups:
         annotations:
           summary: "A hand-over in queue {{ $labels.queue }} in {{ $labels.vhost }} has waited {{ $value | humanizeDuration }}"
           description: "Its keys get no deliveries until their holder settles its messages. 'jumpmq queues members {{ $labels.queue }}' names the holder: close its connection if it is stuck."
+      - alert: JumpMqKeyIsStuck
+        expr: max by (job, vhost, queue) (jumpmq_stuck_oldest_seconds) > 600
+        labels:
+          severity: warning
+        annotations:
+          summary: "A key of queue {{ $labels.queue }} in {{ $labels.vhost }} has been stuck for {{ $value | humanizeDuration }}"
+          description: "Its message keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }}' names the key: retry, resume or skip it."
       - alert: JumpMqElasticQueueSkewed
         expr: max by (job, vhost, queue) (jumpmq_elastic_skewed) == 1
         for: 10m

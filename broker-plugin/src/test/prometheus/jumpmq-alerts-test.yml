@@ -26,6 +26,21 @@ tests:
       - expr: *firing
         eval_time: 2m
         exp_samples: [{labels: '{alertname="JumpMqQuorumQueuesDown"}', value: 1}]
+  - name: retries that succeed are silent, and a key that is stuck for ten minutes alerts until it is freed
+    interval: 1m
+    input_series:
+      - series: jumpmq_stuck_oldest_seconds{job="mq", instance="n1", vhost="/", queue="busy"}
+        values: 90x15
+      - series: jumpmq_stuck_oldest_seconds{job="mq", instance="n1", vhost="/", queue="orders"}
+        values: 0+60x12 0
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="JumpMqKeyIsStuck"}', value: 1}]
+      - expr: *firing
+        eval_time: 13m
   - name: a restart may leave queues under-replicated for a quarter of an hour
     interval: 1m
     input_series:

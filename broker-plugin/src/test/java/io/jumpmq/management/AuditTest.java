@@ -133,6 +133,14 @@ class AuditTest {
     }
 
     @Test
+    void anActionOnAKeyIsLoggedWithTheKey() {
+        api.put("queues/%2F/q", "{\"durable\":true,\"arguments\":{\"x-elastic\":true}}")
+                .expect(201);
+        api.post("queues/%2F/q/keys/pause", "{\"key\":\"a\\nb\"}").expect(204);
+        assertThat(lastAudited()).endsWith("/q/keys/pause key=\"a\\nb\" -> 204");
+    }
+
+    @Test
     void everyChangingRequestLeavesOneLine() throws Exception {
         List<String> requests = changingRequests();
         assertThat(requests)

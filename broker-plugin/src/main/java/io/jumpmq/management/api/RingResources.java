@@ -167,19 +167,8 @@ final class RingResources {
     }
 
     static byte[] key(Call call) {
-        String text = call.query("key");
-        String hex = call.query("hex");
-        if (hex != null) {
-            try {
-                return HexFormat.of().parseHex(hex);
-            } catch (IllegalArgumentException e) {
-                throw HttpError.badRequest("hex must be pairs of hexadecimal digits, not '" + hex + "'");
-            }
-        }
-        if (text == null) {
-            throw HttpError.badRequest("missing key: pass ?key=order-42, or its bytes as ?hex=6f72");
-        }
-        return text.getBytes(UTF_8);
+        return KeyFields.read(call::query)
+                .orElseThrow(() -> HttpError.badRequest("missing key: pass ?key=order-42, or its bytes as ?hex=6f72"));
     }
 
     // Changes.

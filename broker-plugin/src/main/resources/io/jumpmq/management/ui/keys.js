@@ -5,16 +5,21 @@ export const LIMITS = {
     expires: ["number", "Deletes the queue after it has been unused for this many milliseconds."],
     "max-length": ["number", "The maximum number of ready messages."],
     "max-length-bytes": ["number", "The maximum total size of ready messages, in bytes."],
-    "delivery-limit": ["number", "Quorum queues only: the maximum number of redeliveries of a message."],
+    "delivery-limit": ["number", "Quorum and elastic queues: the maximum number of redeliveries of a message."],
     "deduplication-window": ["number", "Discards a message whose id was accepted within this many milliseconds."],
     overflow: ["text", "What a full queue does: drop-head, reject-publish or reject-publish-dlx."],
 };
 
 const CONSUMERS = {
+    "delayed-retry-type": ["text", "Which requeued messages wait before a retry: disabled, failed, returned or all."],
+    "delayed-retry-min": ["number", "The first delay before a retry, in milliseconds."],
+    "delayed-retry-max": ["number", "The longest delay before a retry, in milliseconds."],
+    "delayed-retry-multiplier": ["number", "Each delay is this many times the one before."],
     "consumer-timeout": ["number", "How long a consumer may take to acknowledge a message, in milliseconds; 0 disables the timeout."],
 };
 
 const ELASTIC = {
+    "on-delivery-limit": ["text", "Elastic queues only: dead-letter (default), or pause the key."],
     balance: ["text", "Elastic queues only: keys (default), load (moves keys to even the load) or free (no owners)."],
     "bucket-prefetch": ["number", "Elastic queues only: unacknowledged deliveries per bucket; 0 means no limit. Default: 1."],
     "member-grace": ["number", "Elastic queues only: how long an absent named member keeps its keys, in milliseconds. Default: 0."],

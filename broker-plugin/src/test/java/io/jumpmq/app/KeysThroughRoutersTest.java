@@ -1,0 +1,80 @@
+package io.jumpmq.app;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import io.jumpmq.management.Api;
+import io.jumpmq.testing.Timeouts;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An operator works on keys and dead letters through a router, or a node that leads neither queue. */
+@Tag("slow")
+class KeysThroughRoutersTest extends RouterScenario {
+    @ParameterizedTest
+    @ValueSource(strings = {"quorum", "classic"})
+    void aKeyIsPausedSkippedRedrivenAndResumed(String type) throws Exception {
+        String dead = type + ".dead";
+        Channel channel = channel(nodes.get(1));
+        channel(nodes.get(2)).queueDeclare(dead, true, false, false, Map.of("x-queue-type", type));
+        channel.queueDeclare(
+                type,
+                true,
+                false,
+                false,
+                Map.of(
+                        "x-queue-type",
+                        type,
+                        "x-elastic",
+                        true,
+                        "x-hash-header",
+                        "key",
+                        "x-deduplication-window",
+                        3_600_000,
+                        "x-dead-letter-exchange",
+                        "",
+                        "x-dead-letter-routing-key",
+                        dead));
+        for (String id : List.of("1", "2")) {
+            AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                    .deliveryMode(2)
+                    .messageId(id)
+                    .headers(Map.of("key", new byte[] {-1}))
+                    .build();
+            channel.basicPublish("", type, properties, id.getBytes(UTF_8));
+        }
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        Api api = Api.of(type.equals("quorum") ? router : node);
+        String keys = "queues/%2F/" + type + "/keys/";
+        String key = "{\"hex\":\"ff\"}";
+        await().until(() -> api.get(keys + "stuck").status() == 200);
+
+        api.post(keys + "pause", key).expect(204);
+        assertThat(api.get(keys + "stuck").json().at("/keys/0/hex").asText()).isEqualTo("ff");
+        assertThat(api.get("overview").json().at("/stuck_queues/0/name").asText())
+                .isEqualTo(type);
+        assertThat(api.get(keys + "first?hex=ff").json().path("payload").asText())
+                .isEqualTo("1");
+        assertThat(api.get(keys + "first?key=none").expect(404).text()).contains("no message has this key");
+        api.post(keys + "retry", key).expect(409);
+        api.post(keys + "skip", key).expect(200);
+        await().until(() -> channel.messageCount(dead) == 1);
+        assertThat(api.post("queues/%2F/" + dead + "/redrive", key)
+                        .json()
+                        .at("/returned/" + type)
+                        .asInt())
+                .isEqualTo(1);
+        assertThat(channel.basicGet(type, true)).isNull();
+        api.post(keys + "resume", key).expect(204);
+
+        assertThat(channel.basicGet(type, true).getBody()).asString(UTF_8).isEqualTo("2");
+        assertThat(channel.basicGet(type, true).getBody()).asString(UTF_8).isEqualTo("1");
+        assertThat(channel.messageCount(dead)).isZero();
+    }
+}
