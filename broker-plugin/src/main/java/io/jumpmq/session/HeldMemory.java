@@ -4,18 +4,17 @@ import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** What one connection holds in memory: contents of its channels, halves of frames, output that its client has not read yet. */
+/** One connection's buffers: message contents, partial frames and unwritten output. */
 public final class HeldMemory {
     private final ConnectionMemory all;
     private final ConnectionMemory.Share share;
 
-    /** What the channels hold of contents: unfinished ones, those of transactions, those that wait to be written. */
+    /** Partial messages, uncommitted messages, and deliveries that wait to be written. */
     private long contentBytes;
 
-    /** Of frames that are not whole. */
+    /** Partial frames. */
     private int unreadBytes;
 
-    /** Of a connection that holds nothing yet. */
     public HeldMemory(ConnectionMemory all) {
         this.all = all;
         this.share = all.open();
@@ -27,9 +26,9 @@ public final class HeldMemory {
     }
 
     /**
-     * A channel holds so much more of contents that came, or less.
+     * Counts received content; a negative amount releases it.
      *
-     * @throws AmqpException CONTENT_TOO_LARGE when that is more than a connection may hold; then it does not
+     * @throws AmqpException CONTENT_TOO_LARGE, without counting it, above the connection's limit
      */
     public void hold(long bytes) {
         long max = maxBytes();
@@ -42,28 +41,23 @@ public final class HeldMemory {
         contentBytes += bytes;
     }
 
-    /** A channel holds so much more of contents that wait to be written, or less. */
+    /** Counts content that waits to be written; a negative amount releases it. */
     public void keep(long bytes) {
         contentBytes += bytes;
     }
 
-    /** So much of frames waits for the rest of them. */
+    /** Sets the size of the partial frames. */
     public void unread(int bytes) {
         unreadBytes = bytes;
     }
 
-    /**
-     * Tells what is held, output included.
-     *
-     * @return whether it has grown, and all connections together hold more than they may
-     */
+    /** Reports the usage, and returns whether it has grown while all connections together exceed their limit. */
     public boolean tell(long unwrittenBytes) {
         long before = share.bytes();
         share.hold(contentBytes + unreadBytes + unwrittenBytes);
         return share.bytes() > before && share.isBeyond();
     }
 
-    /** It holds nothing any more. */
     public void release() {
         share.hold(0);
         share.park(0);
@@ -79,17 +73,17 @@ public final class HeldMemory {
         return all.mayPark();
     }
 
-    /** Whether it may take so much before it needs it. What it holds counts here, for it may not have told of it yet. */
+    /** Whether a buffer may be allocated in advance. Unreported content counts too. */
     public boolean hasToSpare(long bytes) {
         return all.hasToSpare(contentBytes + bytes);
     }
 
-    /** Whether it may take so much more now. */
+    /** {@link ConnectionMemory.Share#mayTake}. */
     public boolean mayTake(long bytes) {
         return share.mayTake(bytes);
     }
 
-    /** To be asked every second: whether it holds much, and has not got on for a while. */
+    /** {@link ConnectionMemory.Share#stalls}. */
     public boolean stalls() {
         return share.stalls();
     }
@@ -99,7 +93,7 @@ public final class HeldMemory {
         share.excuse();
     }
 
-    /** Why it ends its connection. */
+    /** The end of the error text for a connection that is closed at the shared limit. */
     public String beyond() {
         return "and all connections together exceed their limit of " + all.limitBytes() + " bytes";
     }

@@ -11,8 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that reads and writes no faster than its client, the broker and memory allow, and that ends when its client is silent for
- * too long. What it expects and knows is its state; what that means in its protocol is left to who extends it.
+ * The part of a connection that all protocols share: flow control, memory limits and heartbeats.
  *
  * <p>While an answer from another loop is awaited, the connection is suspended: it decodes nothing more, so that a client's
  * commands take effect in the order sent.
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the protocol's states
  */
 public abstract class PacedConnection<S extends Stage> implements Connection {
-    /** While so much waits to be read by the client, nothing more is read from it, and no more deliveries are written. */
+    /** Above this much unwritten output, decoding and deliveries stop. */
     private static final int MAX_UNWRITTEN = 1 << 20;
 
     private final ConnectionContext context;
@@ -40,7 +39,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     private boolean isSentAway;
 
-    /** A connection whose client has said which protocol it speaks, and nothing else yet. */
+    /** A connection that has received only its protocol header. */
     protected PacedConnection(ConnectionContext context, S state) {
         this.context = context;
         this.state = state;
@@ -52,19 +51,19 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     // What its protocol adds.
 
-    /** Takes out of the buffer what is whole, until nothing is, or the connection is suspended or over. */
+    /** Decodes complete frames until the connection is suspended or closed. */
     protected abstract void decode(ByteBuf in);
 
-    /** A mistake ends the connection, and its client is told why if it is owed that. */
+    /** Closes the connection for an error, and sends the reason if the protocol allows that. */
     public abstract void fail(AmqpException failure);
 
     /** Closes the socket when all that was written has left. */
     public abstract void close();
 
-    /** The client was not heard for too long. */
+    /** The heartbeat timeout has expired. */
     protected abstract void missed();
 
-    /** Tells the client that the server is there. */
+    /** Sends a heartbeat. */
     protected abstract void beat();
 
     // From one state to the next.
@@ -178,7 +177,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     // Bytes out.
 
-    /** Room to write to, for so many bytes at least. */
+    /** An output buffer with at least this many writable bytes. */
     public final ByteBuf reserve(int bytes) {
         heartbeat.wrote(context.loop().nowMillis());
         return context.output().reserve(bytes);
@@ -263,7 +262,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     // Time.
 
-    /** What was agreed on: how long the client may be silent, and how often it wants to hear something. 0: for ever, never. */
+    /** Sets the negotiated heartbeat times of the client and the server; 0 disables one. */
     public final void agree(long clientMillis, long serverMillis) {
         heartbeat.agree(clientMillis, serverMillis);
     }

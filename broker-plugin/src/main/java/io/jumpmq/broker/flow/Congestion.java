@@ -1,10 +1,9 @@
 package io.jumpmq.broker.flow;
 
-/** Why publishers have to wait. */
+/** Why a node cannot take more messages. */
 public enum Congestion {
-    /** They need not. */
     NONE(""),
-    /** For a moment: the disk has not flushed what came. */
+    /** The store has reached its limit of unflushed bytes, which delays credit grants. */
     BUSY(""),
     MEMORY("low on memory"),
     DISK("low on disk"),
@@ -16,12 +15,12 @@ public enum Congestion {
         this.reason = reason;
     }
 
-    /** Whether it may take long, so that clients are told. */
+    /** Whether it blocks publishers. */
     public boolean isAlarm() {
         return !reason.isEmpty();
     }
 
-    /** What clients are told, as by RabbitMQ. */
+    /** The reason in {@code connection.blocked}. */
     public String reason() {
         return reason;
     }

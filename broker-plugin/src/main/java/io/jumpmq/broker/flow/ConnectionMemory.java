@@ -5,32 +5,30 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that all connections may take for what is on its way in or out: half-sent messages, open transactions, halves of
- * frames, output that a client has not read yet. A part of what {@link MemoryBudget} counts, with a limit of its own, so that
- * no client can have the alarm raised for others by sending half of something.
+ * The memory for all connections' buffers: partial frames and messages, open transactions and unwritten output. It is
+ * part of the {@link MemoryBudget} with a limit of its own, so that partial messages cannot raise the memory alarm.
  *
- * <p>From three eighths of the limit on, memory is short: a connection that holds more than a little neither reads nor
- * writes more, except one at a time, the leader. What that one holds it can finish, which frees it, and then another leads;
- * so those who wait never wait for each other. One that does not get on meanwhile is {@linkplain Share#stalls stalled}, and
- * should be closed. The leader may take the other five eighths, so the limit holds.
+ * <p>Above three eighths of the limit, connections with large buffers take turns: only one, the leader, reads or writes.
+ * It may use the other five eighths, so it can finish its message, and waiting connections cannot deadlock. A connection
+ * that makes no progress meanwhile has {@linkplain Share#stalls stalled}, and is closed.
  *
- * <p>Connections tell what they hold in steps, after the fact and a read at a time; each of several loops may be such a step
- * beyond. One that is found beyond the limit all the same is to be closed, too.
+ * <p>Connections report their usage after each read, so each loop may exceed the limit by one read. A connection that
+ * grows beyond the limit is closed too.
  */
 public final class ConnectionMemory {
-    /** What connections hold is told in steps of this, so that most reads cost no shared counter. */
+    /** Usage is reported in steps of this size, so that most reads update no shared counter. */
     private static final long STEP_BYTES = 4 << 10;
 
-    /** Nobody waits who holds no more than this. */
+    /** A connection that buffers no more than this never waits. */
     private static final long NEXT_TO_NOTHING = 16 << 10;
 
-    /** A little, for a connection: at least two reads' worth. */
+    /** The lowest threshold for a large buffer: at least two reads. */
     private static final long MIN_LITTLE = 256 << 10;
 
-    /** Who moves less in a second while others wait is not getting on … */
+    /** The bytes per second that count as progress under memory pressure. */
     private static final long MIN_PER_SECOND = 256 << 10;
 
-    /** … and if it is so for as many seconds in turn, it has stalled. */
+    /** A connection has stalled after this many seconds without progress. */
     public static final int PATIENCE_SECONDS = 3;
 
     private final long limitBytes;
@@ -49,27 +47,27 @@ public final class ConnectionMemory {
         this.all = all;
     }
 
-    /** What one more connection holds: nothing yet. */
+    /** Opens the account of a new connection. */
     public Share open() {
         return new Share();
     }
 
-    /** The most that all may hold. */
+    /** The limit for all connections together. */
     public long limitBytes() {
         return limitBytes;
     }
 
-    /** The most that one may hold. */
+    /** The limit for one connection. */
     public long maxBytes() {
         return limitBytes - shortBytes;
     }
 
-    /** What all hold, as far as they have told. Any thread. */
+    /** The reported usage of all connections. Any thread. */
     public long heldBytes() {
         return heldBytes.get();
     }
 
-    /** Whether memory is far from short even with so much more. Any thread. */
+    /** Whether this many more bytes would stay far below the threshold of memory pressure. Any thread. */
     public boolean hasToSpare(long bytes) {
         return heldBytes.get() + bytes <= shortBytes / 4;
     }
@@ -99,17 +97,16 @@ public final class ConnectionMemory {
 
         private Share() {}
 
-        /** What it holds. */
         public long bytes() {
             return bytes;
         }
 
-        /** Whether it is more than one connection ever needs for a moment. */
+        /** Whether the connection must take turns under memory pressure. */
         public boolean isLarge() {
             return bytes > littleBytes;
         }
 
-        /** It holds so much now. */
+        /** Reports the current usage. */
         public void hold(long newBytes) {
             movedBytes += Math.abs(newBytes - bytes);
             bytes = newBytes;
@@ -140,7 +137,7 @@ public final class ConnectionMemory {
             }
         }
 
-        /** Looks first: even an exchange that fails takes the cache line from all other cores. */
+        /** Reads first, because even a failed compare-and-set takes the cache line from the other cores. */
         private void stopLeading() {
             if (leader.get() == this) {
                 leader.set(null);
@@ -166,15 +163,12 @@ public final class ConnectionMemory {
             return leader.get() == this || leader.compareAndSet(null, this);
         }
 
-        /** Whether all hold too much, and this is one of those who hold something. */
+        /** Whether the total exceeds the limit, and this connection contributes to it. */
         public boolean isBeyond() {
             return heldBytes.get() > limitBytes && bytes > NEXT_TO_NOTHING;
         }
 
-        /**
-         * To be asked every second: whether it holds much while memory is short, and has not got on for a while, although nobody
-         * kept it from it.
-         */
+        /** Called every second: whether a large buffer makes no progress under memory pressure, by fault of the client. */
         public boolean stalls() {
             boolean getsOn = !isShort() || !isLarge() || waited || movedBytes >= MIN_PER_SECOND;
             stalledSeconds = getsOn ? 0 : stalledSeconds + 1;
@@ -183,7 +177,7 @@ public final class ConnectionMemory {
             return stalledSeconds >= PATIENCE_SECONDS;
         }
 
-        /** The connection waits for something else than others' memory, such as the alarm: it neither leads nor stalls. */
+        /** The connection waits for credit or an alarm, so it gives up its turn and does not count as stalled. */
         public void excuse() {
             waited = true;
             stopLeading();

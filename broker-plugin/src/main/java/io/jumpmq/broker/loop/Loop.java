@@ -33,7 +33,6 @@ public final class Loop {
 
     private final AtomicBoolean awake = new AtomicBoolean();
     private final AtomicLong backlog = new AtomicLong();
-    private final AtomicLong backlogBytes = new AtomicLong();
     private final Runnable turn = this::takeTurn;
 
     /** The batches of this turn, by the target's index. */
@@ -159,16 +158,6 @@ public final class Loop {
         return backlog.get();
     }
 
-    /** Whether more than four turns of messages wait here. The answer is a moment old. */
-    public boolean isBehind() {
-        return backlog() > 4 * MESSAGES_PER_TURN;
-    }
-
-    /** How much memory the messages take that wait here, as far as they {@linkplain Sized tell}. A moment old. */
-    public long backlogBytes() {
-        return backlogBytes.get();
-    }
-
     /** How many turns there were. The answer is a moment old. */
     public long turns() {
         return turns;
@@ -234,9 +223,6 @@ public final class Loop {
 
     private void deliver(Batch batch) {
         backlog.addAndGet(batch.size);
-        if (batch.bytes > 0) {
-            backlogBytes.addAndGet(batch.bytes);
-        }
         mailbox.offer(batch);
         wake();
     }
@@ -258,9 +244,6 @@ public final class Loop {
             }
             receive(batch);
             backlog.addAndGet(-batch.size);
-            if (batch.bytes > 0) {
-                backlogBytes.addAndGet(-batch.bytes);
-            }
         }
         endTurn();
         if (!mailbox.isEmpty()) {
@@ -290,7 +273,6 @@ public final class Loop {
         private final Loop target;
         private Object[] pairs = new Object[16];
         private int size;
-        private long bytes;
 
         Batch(Loop target) {
             this.target = target;
@@ -304,9 +286,6 @@ public final class Loop {
             pairs[at] = receiver;
             pairs[at + 1] = message;
             size++;
-            if (message instanceof Sized sized) {
-                bytes += sized.footprint();
-            }
         }
     }
 }

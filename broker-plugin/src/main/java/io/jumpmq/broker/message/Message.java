@@ -1,6 +1,5 @@
 package io.jumpmq.broker.message;
 
-import io.jumpmq.broker.loop.Sized;
 import io.jumpmq.plugin.PublishedMessage;
 import io.jumpmq.value.PlainValues;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The arrays are shared, between messages too where they are equal: nobody may write to them.
  */
-public final class Message implements Sized, PublishedMessage {
+public final class Message implements PublishedMessage {
     /** What an instance costs beside its arrays' contents: object headers, references, a queue's entry. In bytes. */
     public static final int OVERHEAD_BYTES = 160;
 
@@ -71,7 +70,6 @@ public final class Message implements Sized, PublishedMessage {
         return bodyBytes;
     }
 
-    @Override
     public int footprint() {
         return footprint;
     }

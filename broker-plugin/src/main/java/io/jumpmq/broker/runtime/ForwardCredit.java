@@ -31,13 +31,14 @@ final class ForwardCredit {
             if (!isStalled) {
                 awaited++;
                 if (bypassesStalled) {
-                    loop.schedule(this::checkStall, STALL_MILLIS);
+                    long since = blockedMillis;
+                    loop.schedule(() -> stallIfBlockedSince(since), STALL_MILLIS);
                 }
             }
         }
 
-        void checkStall() {
-            if (isBlocked && !isStalled && loop.nowMillis() - blockedMillis >= STALL_MILLIS / 2) {
+        void stallIfBlockedSince(long since) {
+            if (isBlocked && !isStalled && blockedMillis == since) {
                 isStalled = true;
                 awaited--;
                 onCredit.run();
@@ -47,7 +48,7 @@ final class ForwardCredit {
         void unblock() {
             awaited -= isStalled ? 0 : 1;
             isBlocked = false;
-            isStalled = loop.nowMillis() - blockedMillis >= STALL_MILLIS && isStalled;
+            isStalled &= loop.nowMillis() - blockedMillis >= STALL_MILLIS; // Until it grants promptly again.
             onCredit.run();
         }
     }

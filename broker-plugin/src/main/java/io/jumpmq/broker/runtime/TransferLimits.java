@@ -9,7 +9,7 @@ package io.jumpmq.broker.runtime;
  * @param catchUpBytes how much of a catch-up may be in flight on a lane
  * @param laneBytes with this much unflushed on a lane, a follower that is not awaited gets no more new messages and
  *     catches up later. With half of it, publishers to queues that await the follower pause
- * @param publishBytes with more of a loop's publishes to a queue unanswered, its publishers wait until half is answered
+ * @param publishBytes the credit window of a loop with a clustered queue
  */
 public record TransferLimits(int readMessages, int readBytes, int catchUpBytes, int laneBytes, int publishBytes) {
     public static final TransferLimits DEFAULT = new TransferLimits(1_024, 256 << 10, 1 << 20, 16 << 20, 4 << 20);

@@ -95,7 +95,6 @@ final class FollowerSession {
         return flushed > 0;
     }
 
-    /** Any thread. */
     boolean isBacklogged() {
         return lane.isBacklogged();
     }

@@ -49,7 +49,7 @@ final class LeaderLane implements LaneHandler {
     private boolean isOpen;
     private boolean isDown;
     private boolean isFull;
-    private volatile boolean isBacklogged;
+    private boolean isBacklogged;
 
     private int lastSession;
     private long reconnectedAtMillis;
@@ -122,7 +122,6 @@ final class LeaderLane implements LaneHandler {
         return !isFull && sent - flushed < shared.limits.laneBytes();
     }
 
-    /** Any thread. */
     boolean isBacklogged() {
         return isBacklogged;
     }

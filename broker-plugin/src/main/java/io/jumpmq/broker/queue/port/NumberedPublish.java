@@ -1,7 +1,5 @@
 package io.jumpmq.broker.queue.port;
 
-import io.jumpmq.broker.loop.Sized;
-
 /**
  * A publish that its origin keeps until it is answered, and sends again after losing the leader or the lane to it.
  *
@@ -12,8 +10,7 @@ import io.jumpmq.broker.loop.Sized;
  * @param isStale whether a router has sent it by an outdated route
  */
 public record NumberedPublish(
-        long origin, long number, boolean resent, boolean awaitsSafety, boolean isStale, Publication publication)
-        implements Sized {
+        long origin, long number, boolean resent, boolean awaitsSafety, boolean isStale, Publication publication) {
     /** A publish that awaits safety and is not stale. */
     public NumberedPublish(long origin, long number, boolean resent, Publication publication) {
         this(origin, number, resent, true, false, publication);
@@ -23,7 +20,6 @@ public record NumberedPublish(
         return new NumberedPublish(origin, number, resent, awaitsSafety, true, publication);
     }
 
-    @Override
     public int footprint() {
         return publication.footprint();
     }

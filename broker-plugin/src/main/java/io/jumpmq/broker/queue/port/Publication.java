@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.loop.Sized;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.WriteBehindLog;
 
@@ -10,7 +9,7 @@ import io.jumpmq.broker.queue.log.WriteBehindLog;
  * A message on its way to one or several queues whose publisher waits for their answers. Made, counted and settled on
  * the publisher's loop; the queues answer from theirs.
  */
-public final class Publication implements Sized {
+public final class Publication {
     /** Told on the publisher's loop when the last queue has answered. */
     public interface Settlement {
         /** What became of it in all queues: the worst of their answers. */
@@ -78,7 +77,6 @@ public final class Publication implements Sized {
         return message;
     }
 
-    @Override
     public int footprint() {
         return message.footprint();
     }
