@@ -15,14 +15,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A catalog with one virtual host, {@code /}, and what its observer was told. */
-final class CatalogUnderTest implements CatalogObserver {
+public final class CatalogUnderTest implements CatalogObserver {
     static final String V = "/";
     static final ConnectionId CONNECTION = TestIds.CLIENT;
 
     final List<String> told = new ArrayList<>();
     final Catalog catalog = new Catalog(ServiceLoader.load(ExchangeType.class), this);
 
-    CatalogUnderTest() {
+    public CatalogUnderTest() {
         run(new Command.CreateVhost(V, "", Set.of()));
     }
 
@@ -32,7 +32,7 @@ final class CatalogUnderTest implements CatalogObserver {
         return changes;
     }
 
-    QueueRecord queue(String name, Map<String, ?> arguments) {
+    public QueueRecord queue(String name, Map<String, ?> arguments) {
         run(new Command.DeclareQueue(V, name, true, false, false, FieldTable.of(arguments), CONNECTION));
         return vhost().requireQueue(name);
     }

@@ -10,7 +10,9 @@ import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
 import io.jumpmq.value.MessageProperties;
 import java.time.Instant;
 import java.util.List;
@@ -20,6 +22,18 @@ import org.junit.jupiter.api.Test;
 
 class DeadLetterTest {
     private static final long NOW = 1_700_000_000_999L;
+
+    @Test
+    void theOriginIsReadBackInBothProtocols() {
+        Message basic = message(Map.of(), "60000");
+        for (Message dead : List.of(basic, basic.in(Amqp10Format.INSTANCE))) {
+            Message letter = DeadLetter.of(dead, DeathReason.REJECTED, "q1", "dlx", "other", 0, NOW)
+                    .message();
+
+            assertThat(DeadLetter.deaths(letter))
+                    .containsExactly(new DeadLetter.Death("q1", "origin", new LongString(basic.routingKey()), true));
+        }
+    }
 
     @Test
     void firstDeathIsToldInFull() {
