@@ -83,7 +83,7 @@ public final class PublishGate {
         alarmWatch.start();
     }
 
-    /** The connection has ended. Discards the parked messages, none of which was confirmed, and returns their number. */
+    /** The connection has ended. Discards the parked messages, all unconfirmed, and returns their number. */
     public int stop() {
         int discarded = parked.size();
         alarmWatch.stop();

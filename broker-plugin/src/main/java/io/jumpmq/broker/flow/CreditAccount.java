@@ -20,7 +20,7 @@ public final class CreditAccount {
     private long overdrawnBytes;
     private long wakeAtBytes = NOT_WAITING;
 
-    /** @param onCredit runs when a publisher that found itself blocked may continue; it must not publish in that call */
+    /** @param onCredit runs when a blocked publisher may continue; it must not publish in that call */
     public CreditAccount(Credits credits, long limitBytes, Runnable onCredit) {
         this.credits = credits;
         this.limitBytes = limitBytes;

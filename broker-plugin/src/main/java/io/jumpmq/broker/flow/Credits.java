@@ -100,14 +100,25 @@ public final class Credits {
         private long spent;
 
         private boolean isRequestDue;
+        private int lastWindow;
+        private long lastWindowTurn = -1;
 
         private Credit(CreditSource source) {
             this.source = source;
         }
 
+        /** Read once per turn, because it depends on counters that other threads write. */
+        private int window() {
+            if (lastWindowTurn != loop.turns()) {
+                lastWindowTurn = loop.turns();
+                lastWindow = source.creditWindow();
+            }
+            return lastWindow;
+        }
+
         /** Returns whether the bytes fit into the window. */
         boolean spend(int bytes) {
-            int window = source.creditWindow();
+            int window = window();
             spent += bytes;
             totalOutstanding += bytes;
             spentSinceSweep += bytes;
@@ -132,10 +143,10 @@ public final class Credits {
             return last;
         }
 
-        /** Open requests cover one window at most, so a queue that delays grants slows many publishers as it does one. */
+        /** Open requests cover one window at most, so delayed grants slow many publishers as much as one. */
         private void request() {
             isRequestDue = false;
-            long upTo = Math.min(spent, granted + nominal(source.creditWindow()));
+            long upTo = Math.min(spent, granted + nominal(window()));
             if (upTo > requested) {
                 requested = upTo;
                 source.requestCredit(loop, () -> grant(upTo));
@@ -148,7 +159,7 @@ public final class Credits {
             }
             totalOutstanding -= upTo - granted;
             granted = upTo;
-            int window = source.creditWindow();
+            int window = window();
             while (!overdrafts.isEmpty() && overdrafts.element().end <= granted + usable(window)) {
                 Overdraft repaid = overdrafts.remove();
                 repaid.account.repay(repaid);
