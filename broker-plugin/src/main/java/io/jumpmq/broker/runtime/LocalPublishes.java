@@ -116,8 +116,8 @@ final class LocalPublishes {
 
     private void enqueue(NumberedPublish publish, Stamps.History history) {
         Publication publication = publish.publication();
-        Stamp stamp = history.next(publish.number());
-        Stamp stored = queue.replicas() == null ? null : stamp; // Only a later leader would read it.
+        history.take(publish.number());
+        Stamp stored = queue.replicas() == null ? null : history.stamp(); // Only a later leader would read it.
         Ticket ticket = publish.awaitsSafety() ? new Ticket(publication, loop) : null;
         if (!core.publish(publication.message(), stored, publish.resent(), ticket, loop.nowMillis())) {
             history.refuseLast();

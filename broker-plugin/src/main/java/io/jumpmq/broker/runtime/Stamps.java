@@ -52,12 +52,16 @@ final class Stamps {
             return number > refused || (live != null && live.contains(number));
         }
 
-        /** The stamp for a new publish. */
-        Stamp next(long number) {
+        /** Records a new publish. */
+        void take(long number) {
             refused = Math.max(refused, Math.min(stale, number - 1));
             highest = number;
             live = null; // Resends come in order, so they are over.
-            return new Stamp(origin.id(), number, refused);
+        }
+
+        /** The stamp of the last new publish. */
+        Stamp stamp() {
+            return new Stamp(origin.id(), highest, refused);
         }
 
         void refuseRoute(long number) {
