@@ -22,7 +22,7 @@ final class CreditGrants {
     private static final long MAX_UNACKNOWLEDGED_BYTES = 4 << 20;
 
     /** The rate at which each loop may publish to a queue whose consumers are behind. */
-    private static final long MIN_BYTES_PER_MILLI = 64 << 10;
+    private static final long MIN_BYTES_PER_MILLI = 32 << 10;
 
     private static final class Request {
         final Runnable grant;

@@ -113,7 +113,7 @@ class FlowControlTest {
     @Test
     void aDeepQueueSlowsItsPublishersButDoesNotStopThem() {
         fallBehind();
-        broker.advance(16);
+        broker.advance(32);
         assertThat(publisher.isPaused()).isFalse();
     }
 
