@@ -40,9 +40,11 @@ final class BucketLog implements MessageLog {
     int tablesSaved;
     int messagesRead;
     int loadCount;
+    long highestMessage = -1;
 
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
+        highestMessage = Math.max(highestMessage, entry.bucket() == Stored.STATE ? -1 : entry.position());
         (entry.bucket() == Stored.STATE ? states : kept).put(entry.position(), entry.stored(persistent));
         return true;
     }

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  *   <li>A preview equals the change that follows it.
  *   <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
  *   <li>A key is parked exactly while it is delayed or paused, and pauses outlast a leader.
+ *   <li>A resent message is discarded, unless a crash has lost the first.
  * </ol>
  *
  * <p>With {@link Balance#LOAD}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member

@@ -59,12 +59,15 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             MAX_DELAY_MILLIS,
             RetrySettings.LINEAR,
             random.nextBoolean());
+    private final boolean deduplicates = random.nextBoolean();
+    private final ResendModel resends = new ResendModel();
     private final Rules rules = (isQuorum
                     ? Rules.plain().quorum()
                     : Rules.plain().durable())
             .deadLettering()
             .maxLength(maxLength)
             .retry(retry)
+            .deduplicating(deduplicates ? 3_600_000 : 0)
             .deliveryLimit(deliveryLimit);
     private final ElasticModel model = new ElasticModel(
             new ElasticSettings(
@@ -95,6 +98,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private long keepBytes = oneOf(0, 400, 4_000, Integer.MAX_VALUE);
     private boolean hasMemory = true;
     private int lastToken;
+    private int nextId;
+
+    /** Adds the message being published to the model. A page of ids may precede it, so its position is known late. */
+    private Runnable arriving = () -> {};
 
     ElasticStory(long seed) {
         super(seed);
@@ -176,6 +183,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
+        arrive();
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
         model.delivered(consumer, delivery, now);
         receivers.put(delivery.bucket(), consumer);
@@ -188,6 +196,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void deadLetter(QueueEntry entry) {
+        arrive();
         DeathReason reason = entry.death();
         long position = entry.position();
         trace("  " + position + " dies: " + reason);
@@ -304,10 +313,29 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 .priority(random.nextInt(10));
         long expiry = percent(expiringPercent) ? now + 1 + random.nextInt(400) : NEVER;
         letter = expiry == NEVER ? letter : letter.expiration(Long.toString(expiry - now));
-        Item item = new Item(key, queue.nextPosition(), expiry);
-        model.addReady(item);
-        queue.publish((percent(70) ? letter.persistent() : letter).message(), null, now);
-        afterCall("published " + item.position + " to bucket " + model.bucketOf(item));
+        int id = nextId > 0 && percent(20) ? nextId - 1 - random.nextInt(Math.min(nextId, 30)) : nextId++;
+        boolean isPersistent = isQuorum || percent(70);
+        boolean isDuplicate = deduplicates && resends.isDuplicate(id, isPersistent);
+        long next = queue.nextPosition();
+        if (!isDuplicate) {
+            arriving = () -> {
+                Item item = new Item(key, Math.max(next, log.highestMessage), expiry);
+                model.addReady(item);
+                resends.accepted(id, item.position, isPersistent);
+                trace("  " + item.position + " enters bucket " + model.bucketOf(item));
+            };
+        }
+        queue.publish(
+                (isPersistent ? letter.persistent() : letter).id("id" + id).message(), null, now);
+        arrive();
+        require(isDuplicate == (queue.nextPosition() == next), "10: wrong verdict on id", id);
+        counts.add("duplicates", isDuplicate ? 1 : 0);
+        afterCall("published id " + id);
+    }
+
+    private void arrive() {
+        arriving.run();
+        arriving = () -> {};
     }
 
     private void settle() {
@@ -576,13 +604,13 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         boolean isMove = random.nextBoolean();
         Assignment before = assignment;
         long seen = Long.MAX_VALUE;
-        long nextPosition = queue.nextPosition();
         if (isMove) {
             queue.logEverything(true);
             seen = queue.noteSeen();
         } else {
             crash();
         }
+        long nextPosition = queue.nextPosition();
         queue.abandon();
         log.answers.clear();
         lastAcknowledged = null;
@@ -593,7 +621,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         assignment = log.table == null ? Assignment.empty(before.bucketCount()) : Assignment.decode(log.table);
         queue = new MessageQueue("q", queue.settings(), this, log, now);
         queue.update(queue.settings(), now);
-        queue.recover(log.recovered(seen));
+        queue.recover(log.recovered(seen), now, () -> {});
         queue.publishFrom(nextPosition);
         resume(isMove ? 100 : oneOf(0, 70, 100));
         tick();
@@ -607,7 +635,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private void crash() {
         model.promisesOrder = false;
         log.kept.values().removeIf(stored -> !stored.persistent());
-        log.kept.tailMap(queue.nextPosition() - random.nextInt(4)).clear();
+        log.states.values().removeIf(stored -> !stored.persistent());
+        long firstLost =
+                Math.max(queue.nextPosition() - random.nextInt(4), log.states.isEmpty() ? 0 : log.states.lastKey() + 1);
+        log.kept.tailMap(firstLost).clear();
+        resends.crashed(firstLost);
         model.ready().stream()
                 .filter(item -> !log.kept.containsKey(item.position))
                 .forEach(item -> model.removeReady(item.position));

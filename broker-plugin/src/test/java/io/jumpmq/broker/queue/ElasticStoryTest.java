@@ -34,6 +34,7 @@ class ElasticStoryTest {
                     "RESUME DONE",
                     "SKIP DONE",
                     "pauses across leaders",
+                    "duplicates",
                     "loads",
                     "gets",
                     "drains",
