@@ -73,6 +73,26 @@ class ElasticRouterTest extends RouterScenario {
                 .hasSize(owner.equals(leaving) ? 3 : 2));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"quorum", "classic"})
+    void aMessageThatIsResentThroughAnotherRouterOrNodeIsStoredOnce(String type) throws Exception {
+        String queue = "resent-" + type;
+        Map<String, Object> arguments =
+                Map.of("x-queue-type", type, "x-elastic", true, "x-deduplication-window", 600_000);
+        for (JumpMq at : List.of(router, otherRouter, nodes.get(1), node)) {
+            Channel channel = channel(at);
+            channel.queueDeclare(queue, true, false, false, arguments);
+            channel.basicPublish(
+                    "",
+                    queue,
+                    new AMQP.BasicProperties.Builder().messageId("id").build(),
+                    new byte[1]);
+            channel.waitForConfirmsOrDie();
+
+            assertThat(channel.messageCount(queue)).isEqualTo(1);
+        }
+    }
+
     private Channel join(JumpMq at, String queue, Map<String, Object> arguments) throws Exception {
         Channel channel = channel(at);
         channel.queueDeclare(queue, true, false, false, arguments); // Brings the router up to date.

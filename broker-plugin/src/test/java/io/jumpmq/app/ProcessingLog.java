@@ -35,7 +35,11 @@ final class ProcessingLog {
 
     /** For consumers in this process, on any thread. Returns whether to acknowledge. */
     boolean process(String consumer, byte[] body) {
-        boolean accepted = ThreadLocalRandom.current().nextInt(100) > 0;
+        return process(consumer, body, ThreadLocalRandom.current().nextInt(100) > 0);
+    }
+
+    /** The same, with a given outcome. */
+    boolean process(String consumer, byte[] body, boolean accepted) {
         String line = consumer + (accepted ? " ack " : " nack ") + new String(body, US_ASCII) + "\n";
         try {
             Files.writeString(file, line, StandardOpenOption.APPEND);
@@ -73,6 +77,10 @@ final class ProcessingLog {
             nextByKey.put(fields[2], next + 1);
             processed++;
         }
+    }
+
+    int processedOf(int key) {
+        return nextByKey.getOrDefault(Integer.toString(key), 0);
     }
 
     boolean hasLinesOf(String consumer) {

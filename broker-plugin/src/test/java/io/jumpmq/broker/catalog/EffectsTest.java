@@ -174,6 +174,14 @@ class EffectsTest {
         effects.put(
                 "x-balance",
                 new Effect("free", ELASTIC, settings -> settings.elastic().balance(), Balance.FREE, ELASTIC_TEST));
+        effects.put(
+                "x-deduplication-window",
+                new Effect(
+                        5,
+                        Map.of(),
+                        QueueSettings::deduplicationMillis,
+                        5L,
+                        "management.DeduplicationApiTest#aPolicyTurnsItOnAndIdsSurviveRestartsAndAPurge"));
         effects.put("x-delayed-retry-type", retry("all", RetrySettings::type, RetrySettings.Type.ALL));
         effects.put("x-delayed-retry-min", retry(5, RetrySettings::minMillis, 5L));
         effects.put("x-delayed-retry-max", retry(5, RetrySettings::maxMillis, 5L));

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.queue.stored.LogListener.Recovered;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -249,6 +251,24 @@ class DeduplicationTest {
         assertThat(journal.whole().states).isEmpty();
         test.queue.update(rules().settings(), test.now);
         assertThat(known(test, 1)).isEmpty();
+    }
+
+    @Test
+    void anUnreadablePageCostsOnlyItsOwnIds() {
+        for (int id = 0; id < 3; id++) {
+            publish(id);
+            test.drain();
+        }
+        BucketLog log = journal.whole();
+        Recovered found = log.recovered(-1);
+        long damaged = found.states().get(2);
+        log.states.remove(damaged);
+        test = new QueueUnderTest(rules(), log);
+
+        test.queue.recover(found, test.now, () -> {});
+
+        assertThat(test.output.events).containsExactly(new QueueEvent.StateLost(damaged));
+        assertThat(known(test, 3)).containsExactly(0, 2);
     }
 
     @Test
