@@ -1156,6 +1156,11 @@ const scenarios = {
     await note(`The argument ${HOSTILE} has no effect`);
     await window.visit('policies');
     await note('only quorum queues are replicated');
+    const ids = {'x-message-deduplication': true, 'x-deduplication-window': 600000};
+    await api('PUT', ['queues', '/', 'once'], {durable: true, arguments: ids});
+    await window.visit('queues', '/', 'once');
+    await note('set x-deduplication-window');
+    await page.getByText('Duplicates discarded').waitFor({state: 'attached'});
     await window.close();
   },
 

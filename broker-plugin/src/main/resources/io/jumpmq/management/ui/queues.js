@@ -7,7 +7,7 @@ import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
 import { h, newId, patch } from "./dom.js";
 import { ElasticMembers } from "./elastic.js";
-import { bytes, count, rate } from "./format.js";
+import { bytes, count, duration, rate } from "./format.js";
 import { autoAckNote, ignoredNotes } from "./ignored.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
@@ -87,6 +87,16 @@ const COLUMNS = [
     { title: "Operator policy", sort: "operator_policy", extra: true, cell: q => q.operator_policy ?? "–" },
     { title: "Idle since", sort: "idle_since", extra: true, cell: q => q.idle_since ?? "–" },
 ];
+
+function deduplicationFacts({ window: wanted, effective_window: effective, ids, duplicates }) {
+    const span = millis => (millis < 60_000 ? `${count(millis)} ms` : duration(millis));
+    const shortened = effective < wanted ? `, cut to ${span(effective)} by the limit on ids` : "";
+    return [
+        ["Deduplication window", span(wanted) + shortened],
+        ["Ids in the window", count(ids)],
+        ["Duplicates discarded", count(duplicates)],
+    ];
+}
 
 export function queuesPage(view) {
     view.title("Queues");
@@ -197,6 +207,7 @@ export function queuePage(view) {
                 ["Messages", count(known.messages)],
                 ["Message bytes", bytes(known.message_bytes)],
                 ["In memory", count(known.messages_ram)],
+                ...(known.deduplication ? deduplicationFacts(known.deduplication) : []),
             ]),
         );
         drawLines(depths, {
