@@ -48,6 +48,7 @@ script() {
         routers) for figure in memory cpu spread; do "$here/routers.sh" $figure; done ;;
         ordered) for nodes in 1 3; do NODES=$nodes "$here/ordered.sh"; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
+        deduplication) "$here/deduplication.sh" ;;
         ring)
             jmh "RouteBenchmark.(route|bucket) -f 1 -wi 2 -prof gc"
             jmh "RouteBenchmark.guavaBucket -f 1 -wi 2 -p algorithm=jump"
@@ -88,7 +89,7 @@ scripted=()
 for part; do
     case $part in
         single | tls | quorum | scale) measured+=("$part") ;;
-        elastic | replica | routers | ordered | delayed | ring) scripted+=("$part") ;;
+        elastic | replica | routers | ordered | delayed | deduplication | ring) scripted+=("$part") ;;
         render) ;;
         *) usage ;;
     esac
