@@ -39,9 +39,10 @@ function section(view, { kind, noun, owner, names }) {
 
 export function limitsPage(view) {
     view.title("Limits");
+    const user = textInput({ required: true });
     const updates = [
         { kind: "vhost", noun: "Virtual host", owner: vhostChoice(view), names: ["max-connections", "max-queues"] },
-        { kind: "user", noun: "User", owner: textInput({ required: true }), names: ["max-connections", "max-channels"] },
+        { kind: "user", noun: "User", owner: user, names: ["max-connections", "max-channels"] },
     ].map(limits => section(view, limits));
     view.live(() => Promise.all(updates.map(update => update())));
 }

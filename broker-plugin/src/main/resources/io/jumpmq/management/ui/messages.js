@@ -28,7 +28,7 @@ export function whyNoMessage({ messages_ready: ready, messages_unacknowledged: u
         const cause = "wait for an acknowledgement, a retry, a paused key or a ring change";
         return `No message can be fetched now: all ${count(ready)} that are ready ${cause}. Peek shows them.`;
     }
-    return unacknowledged > 0 ? `No message is ready; unacknowledged: ${count(unacknowledged)}.` : "The queue is empty.";
+    return unacknowledged > 0 ? "All messages are with consumers, unacknowledged." : "The queue is empty.";
 }
 
 /** The fields for a key. `value()` gives it as the API takes it, or null if it is empty. */
@@ -83,7 +83,8 @@ function redriveReport(verb, { examined, returned, left }, isComplete = true) {
     const total = [...returned.values()].reduce((sum, messages) => sum + messages, 0);
     const messages = { title: "Messages", numeric: true, cell: row => count(row[1]) };
     const list = (title, counts) =>
-        counts.size > 0 && table({ caption: title, columns: [{ title, cell: row => row[0] }, messages], rows: [...counts] });
+        counts.size > 0 &&
+        table({ caption: title, columns: [{ title, cell: row => row[0] }, messages], rows: [...counts] });
     return [
         h("p", null, `${verb} ${count(total)} of ${counted(examined, "message")}${isComplete ? "." : " so far…"}`),
         list("To queue", returned),
@@ -99,8 +100,8 @@ export function redriveForm(view, vhost, name) {
     const submit = async () => {
         const selection = key.value();
         const plan = await run({ ...selection, dry_run: true }, "Would return");
-        const question = { title: "Return these messages?", told: redriveReport("Would return", plan), button: "Return" };
-        if (plan.returned.size > 0 && (await confirm(question))) {
+        const told = redriveReport("Would return", plan);
+        if (plan.returned.size > 0 && (await confirm({ title: "Return these messages?", told, button: "Return" }))) {
             await run(selection, "Returned");
             await view.refresh();
         }

@@ -102,7 +102,8 @@ export class StuckKeys {
     }
 
     #buttons(row) {
-        const button = (text, run) => h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
+        const button = (text, run) =>
+            h("button", { type: "button", "data-key": text, onclick: () => attempt(run) }, text);
         const action = (text, verb) => button(text, () => this.#act(verb, { hex: row.hex }));
         return h(
             "div",
