@@ -1140,14 +1140,14 @@ const scenarios = {
   async ignored(browser) {
     await api('PUT', ['exchanges', '/', 'ring'], {type: 'x-consistent-hash', arguments: {[HOSTILE]: 1}});
     await api('POST', ['bindings', '/', 'e', 'ring', 'q', 'orders'], {routing_key: '1', arguments: {region: 'eu'}});
-    await api('PUT', ['policies', '/', 'limits'], {pattern: '', definition: {'delivery-limit': 3, 'ha-mode': 'all'}});
+    await api('PUT', ['policies', '/', 'limits'], {pattern: '', definition: {'target-group-size': 3, 'ha-mode': 'all'}});
     const window = await Window.open(browser);
     const {page} = window;
     const note = text => page.locator('.banner', {hasText: text}).waitFor();
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
-    await note('The key delivery-limit of policy limits has no effect: it applies only to quorum queues and elastic queues.');
+    await note('The key target-group-size of policy limits has no effect: it applies only to quorum queues.');
     await note('Use manual acknowledgement');
     await note('The argument x-stream-offset has no effect');
     await note('The argument region has no effect');
