@@ -7,6 +7,7 @@ import static io.jumpmq.cluster.failover.RecordingClient.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.value.MessageProperties;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,7 +42,7 @@ class LaneVersionsTest extends FailoverScenario {
     void onlyRefusedPublishesAreNacked(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of("x-max-length", 3, "x-overflow", "reject-publish"));
-        RecordingClient publisher = connect().confirming().publish(Q, numbers(0, 5));
+        RecordingClient publisher = connect().confirming().publish(Q, numbers(0, 5), MessageProperties.NONE);
         cluster.run(500);
 
         assertThat(publisher.failures())
