@@ -9,7 +9,7 @@
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     render        measures nothing
 #   These parts keep their output in results/PART.txt:
-#     elastic, replica, routers, ordered, delayed, ring
+#     elastic, replica, routers, ordered, delayed, deduplication, ring
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
