@@ -19,6 +19,16 @@ final class BucketLine {
     /** Null unless one of its keys has a line of its own. */
     @Nullable KeyLines keys;
 
+    // The next three are here so that a message of a healthy key seldom touches other objects.
+
+    /** Has the bit {@code 1L << hash} of each parked key, and perhaps others. */
+    long parkedBits;
+
+    /** The position of the last message whose key was found not to be parked. */
+    long passed = -1;
+
+    int resumedMessages;
+
     /** How many parked keys have no line of their own, and so stop the whole bucket. */
     int blockingKeys;
 
@@ -52,7 +62,7 @@ final class BucketLine {
 
     /** Without those of parked keys. */
     int count() {
-        return shared.count() + (keys == null ? 0 : keys.resumedMessages);
+        return shared.count() + resumedMessages;
     }
 
     int parkedCount() {
@@ -61,7 +71,7 @@ final class BucketLine {
 
     /** The line with the next message. */
     MessageLine front() {
-        return keys == null || keys.resumed.isEmpty() || shared.headPosition() < keys.resumed.firstKey()
+        return keys == null || resumedMessages == 0 || shared.headPosition() < keys.resumed.firstKey()
                 ? shared
                 : keys.resumed.firstEntry().getValue();
     }

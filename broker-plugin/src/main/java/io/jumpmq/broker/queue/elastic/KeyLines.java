@@ -11,9 +11,5 @@ final class KeyLines {
     /** Those that are no longer parked, by the position of their oldest message. */
     final TreeMap<Long, KeyLine> resumed = new TreeMap<>();
 
-    int resumedMessages;
     int parkedMessages;
-
-    /** The position of the last message whose key was found not to be parked. */
-    long passed = -1;
 }

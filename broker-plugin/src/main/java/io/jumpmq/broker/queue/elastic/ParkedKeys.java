@@ -48,9 +48,10 @@ final class ParkedKeys {
             blockedBuckets += bucket.blockingKeys++ == 0 ? 1 : 0;
             return;
         }
+        bucket.parkedBits = (bucket.keys == null ? 0 : bucket.parkedBits) | (1L << hash);
         KeyLines lines = Objects.requireNonNullElseGet(bucket.keys, KeyLines::new);
         bucket.keys = lines;
-        lines.passed = -1;
+        bucket.passed = -1;
         count++;
         index(lines.byHash.computeIfAbsent(hash, unused -> new KeyLine(bucket, hash)), true);
     }
@@ -80,15 +81,15 @@ final class ParkedKeys {
 
     /** The line of a message's key, if that is parked. */
     @Nullable KeyLine lineFor(BucketLine bucket, QueueEntry entry) {
-        KeyLines lines = bucket.keys;
-        if (lines == null || lines.passed == entry.position()) {
+        if (bucket.keys == null || bucket.passed == entry.position()) {
             return null;
         }
-        KeyLine line = lines.byHash.get(keys.hashOf(entry.message()));
+        long hash = keys.hashOf(entry.message());
+        KeyLine line = (bucket.parkedBits & (1L << hash)) == 0 ? null : bucket.lineOf(hash);
         if (line != null && line.isParked) {
             return line;
         }
-        lines.passed = entry.position();
+        bucket.passed = entry.position();
         return null;
     }
 
@@ -114,8 +115,8 @@ final class ParkedKeys {
 
     private void index(KeyLine line, boolean isParked) {
         KeyLines lines = Objects.requireNonNull(line.bucket.keys);
-        count(lines, line.isParked, -line.indexedCount);
-        count(lines, isParked, line.count());
+        count(line.bucket, line.isParked, -line.indexedCount);
+        count(line.bucket, isParked, line.count());
         line.indexedCount = line.count();
         if (isParked != line.isParked || line.headPosition() != line.indexedHead) {
             (line.isParked ? byAge : lines.resumed).remove(line.indexedHead);
@@ -131,12 +132,12 @@ final class ParkedKeys {
         }
     }
 
-    private void count(KeyLines lines, boolean areParked, int added) {
+    private void count(BucketLine bucket, boolean areParked, int added) {
         if (areParked) {
-            lines.parkedMessages += added;
+            Objects.requireNonNull(bucket.keys).parkedMessages += added;
             messages += added;
         } else {
-            lines.resumedMessages += added;
+            bucket.resumedMessages += added;
         }
     }
 }
