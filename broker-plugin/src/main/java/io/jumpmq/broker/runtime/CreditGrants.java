@@ -21,8 +21,10 @@ final class CreditGrants {
     /** A queue whose consumers hold more than this does not count as empty. */
     private static final long MAX_UNACKNOWLEDGED_BYTES = 4 << 20;
 
-    /** The rate at which each loop may publish to a queue whose consumers are behind. */
-    private static final long MIN_BYTES_PER_MILLI = 32 << 10;
+    /** While consumers are behind, a grant is delayed by one step for each part of the window of this size. */
+    private static final int STEP_BYTES = 64 << 10;
+
+    private static final long STEP_MILLIS = 2;
 
     private static final class Request {
         final Runnable grant;
@@ -58,18 +60,23 @@ final class CreditGrants {
         request.awaitsConsumers = lag.isBehind(core, loop.nowMillis());
         request.awaitsLog = log.hasLaggingFollower() || (context.store().congestion() == Congestion.BUSY && writes());
         if (request.awaitsConsumers) {
-            loop.schedule(
-                    () -> {
-                        request.awaitsConsumers = false;
-                        grantDue();
-                    },
-                    queue.port().creditWindow() / MIN_BYTES_PER_MILLI);
+            delay(request, queue.port().creditWindow() / STEP_BYTES);
         }
         if (request.awaitsLog) {
             log.whenSafe(() -> {
                 request.awaitsLog = false;
                 grantDue();
             });
+        }
+    }
+
+    /** Each step lasts longer when CPU is short, which is when consumers need more time. */
+    private void delay(Request request, int steps) {
+        if (steps > 0 && request.awaitsConsumers) {
+            loop.schedule(() -> delay(request, steps - 1), STEP_MILLIS);
+        } else {
+            request.awaitsConsumers = false;
+            grantDue();
         }
     }
 
@@ -117,6 +124,8 @@ final class CreditGrants {
 
     private void grantNext() {
         alarmWatch.stop();
-        waiting.remove().grant.run();
+        Request request = waiting.remove();
+        request.awaitsConsumers = false;
+        request.grant.run();
     }
 }

@@ -72,7 +72,9 @@ class FlowControlTest {
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.FLOW);
         assertThat(state(consumer)).isEqualTo(ConnectionInfo.State.RUNNING);
 
-        broker.advance(1_000);
+        for (int step = 0; step < 550; step++) {
+            broker.advance(2);
+        }
         acknowledge(PREFETCH + 1); // One in all this time: that consumer takes its time with each.
         publish(WINDOW);
         assertThat(publisher.isPaused()).isFalse();
@@ -113,7 +115,10 @@ class FlowControlTest {
     @Test
     void aDeepQueueSlowsItsPublishersButDoesNotStopThem() {
         fallBehind();
-        broker.advance(32);
+        for (int step = 0; step < 16; step++) {
+            assertThat(publisher.isPaused()).isTrue();
+            broker.advance(2);
+        }
         assertThat(publisher.isPaused()).isFalse();
     }
 
