@@ -173,7 +173,8 @@ final class Settlements {
         if (held == null) {
             return null;
         }
-        held.consumer = null;
+        // A message that comes back counts until a leader has it. Otherwise a new leader would deliver the next first.
+        held.consumer = isDeferred || how.isFinal() ? null : held.consumer;
         if (isDeferred) {
             return held.isVoid ? null : held;
         }

@@ -36,7 +36,7 @@ public record Resumption(
      * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
      */
     public record Claim(long epoch, long position, int consumer, int bucket) {
-        /** It was fetched, deferred or settled, or its consumer has left. */
+        /** It was fetched, deferred or settled for good, or its consumer has left. */
         public static final int NO_CONSUMER = -1;
 
         /** A claim without a bucket. */
