@@ -263,7 +263,10 @@ class OrderedRingTest {
         }
         run(100);
         assertThat(publisher.unanswered()).isEqualTo(4);
+        assertThat(publisher.mustWait()).as("its fence holds too much").isTrue();
+        assertThat(clients.get(1).mustWait()).isFalse();
         run(3_000);
+        assertThat(publisher.mustWait()).isFalse();
         ack(consume("b"), "new");
     }
 

@@ -108,7 +108,9 @@ final class RingClient implements SimulatedClient.Listener {
             held.put(delivery.deliveryTag(), content.body());
         } else if (method instanceof Method.BasicGetOk delivery) {
             held.put(delivery.deliveryTag(), content.body());
-        } else if (method instanceof Method.BasicCancel || method instanceof Method.ChannelClose) {
+        } else if (method instanceof Method.BasicCancel
+                || method instanceof Method.ChannelClose
+                || method instanceof Method.ConnectionClose) {
             close();
         }
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue leader's part in the changes of ordered rings. It records a barrier for each new epoch, refuses publishes of
  * older epochs, and keeps the queue's gate at the first barrier that waits for a {@link Drain}. On the queue's loop.
- * Reasons: {@code docs/decisions/0018-ordered-rings.md}.
+ * Reasons: {@code docs/decisions/0021-ordered-rings.md}.
  */
 final class RingGate {
     private final QueueContext context;
