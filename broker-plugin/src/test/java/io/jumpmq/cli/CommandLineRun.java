@@ -18,9 +18,19 @@ public record CommandLineRun(int code, String out, String err) {
     }
 
     public static CommandLineRun withInput(byte[] input, String... arguments) {
+        return run(input, false, arguments);
+    }
+
+    /** As on a terminal, where the user types this answer. */
+    public static CommandLineRun answering(String answer, String... arguments) {
+        return run(answer.getBytes(UTF_8), true, arguments);
+    }
+
+    private static CommandLineRun run(byte[] input, boolean interactive, String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
-        Console console = new Console(new ByteArrayInputStream(input), out, new PrintWriter(err, true), false, false);
+        Console console =
+                new Console(new ByteArrayInputStream(input), out, new PrintWriter(err, true), false, interactive);
         int code = JumpMqCommand.run(
                 console,
                 Map.of("ctl", () -> new CtlCommand(console), "queues", () -> QueuesCommand.commandLine(console)),

@@ -21,7 +21,8 @@ class HotKeysApiTest {
     }
 
     private CommandLineRun run(String line) {
-        return CommandLineRun.of(("queues " + line.replace("QUEUE", queue) + " --uri " + api.base()).split(" ", -1));
+        return CommandLineRun.answering(
+                "no", ("queues " + line.replace("QUEUE", queue) + " --uri " + api.base()).split(" ", -1));
     }
 
     private JsonNode members() {

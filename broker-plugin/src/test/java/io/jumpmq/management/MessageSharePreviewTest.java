@@ -72,8 +72,11 @@ class MessageSharePreviewTest {
     }
 
     private static CommandLineRun ring(String arguments) {
-        return CommandLineRun.of(
-                ("ring " + arguments + " --uri http://127.0.0.1:" + BROKER.managementPort()).split(" "));
+        return CommandLineRun.answering("no", words(arguments));
+    }
+
+    private static String[] words(String arguments) {
+        return ("ring " + arguments + " --uri http://127.0.0.1:" + BROKER.managementPort()).split(" ");
     }
 
     private void assertHotKeyMoves(JsonNode preview, String from, String to) {
@@ -93,9 +96,13 @@ class MessageSharePreviewTest {
     void theApiNamesTheHotKeyInPreviewsChangesAndReverts() {
         assertHotKeyMoves(api.post("rings/%2F/x/preview", WEIGHTS).json(), "old", "new");
         assertHotKeyMoves(api.put("rings/%2F/x/weights", WEIGHTS).json(), "old", "new");
-        assertThat(ring("drain x new").err()).contains("of the messages? That is more than 10.0 %");
+        assertThat(ring("drain x new").err()).contains("of the messages? [y/N]");
         assertHotKeyMoves(api.get("rings/%2F/x/history/2/revert").json(), "new", "old");
         assertHotKeyMoves(api.post("rings/%2F/x/history/2/revert", "").json(), "new", "old");
+
+        // A script that passed without --yes keeps working, whatever the traffic is.
+        assertThat(CommandLineRun.of(words("set x new=1")).code()).isZero();
+        assertThat(CommandLineRun.of(words("set x new=0")).out()).contains("hot key mmm", "from new to old");
     }
 
     @Test
@@ -109,9 +116,9 @@ class MessageSharePreviewTest {
         ring("set old=19 new=1 --file " + file);
 
         assertThat(List.of(ring("set x new=1"), ring("import x " + file))).allSatisfy(run -> {
-            assertThat(run.code()).isEqualTo(2);
+            assertThat(run.code()).isEqualTo(1);
             assertThat(run.out()).contains("5.0% of all keys move, with about ", "hot key mmm", "from old to new");
-            assertThat(run.err()).contains("Move 5.0 % of all keys, with about ", "--yes");
+            assertThat(run.err()).contains("Move 5.0 % of all keys, with about ", "[y/N]");
         });
     }
 

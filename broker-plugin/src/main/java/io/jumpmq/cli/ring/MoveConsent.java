@@ -17,10 +17,14 @@ final class MoveConsent {
                     + " Default: 10.")
     private double askAbove = 10;
 
-    /** Asks if the share of keys or of messages is above the limit; refuses then if there is no terminal. */
+    /**
+     * Asks if the share of keys or of messages is above the limit. Without a terminal it refuses instead, and only the
+     * share of keys counts, so that a script's result does not depend on the current traffic.
+     */
     boolean given(Console console, double keys, MovedTraffic traffic) {
         double messages = traffic.share().orElse(0);
-        if (yes || Math.max(keys, messages) * 100 <= askAbove) {
+        double share = console.interactive() ? Math.max(keys, messages) : keys;
+        if (yes || share * 100 <= askAbove) {
             return true;
         }
         String question = String.format(Locale.ROOT, "Move %.1f %% of all keys", keys * 100)
