@@ -386,7 +386,8 @@ public final class FailoverQueue implements QueuePort {
         for (int index = 0; index < byLoop.length(); index++) {
             OriginQueue queue = byLoop.get(index);
             if (queue != null) {
-                queue.loop.submit(OriginQueue::deleted, queue);
+                // At the end of the catalog's turn, so that an evicted connection is closed before its consumers end.
+                from.send(queue.loop, OriginQueue::deleted, queue);
             }
         }
     }

@@ -94,6 +94,7 @@ final class TwoNodes {
                         SteppedBroker.VHOST,
                         queue,
                         node.vhost().requireQueue(queue).id())));
+        node.broker().commands().loop().run(() -> {}); // A loop sends its messages at the end of a turn.
     }
 
     /** A queue at its home. */
