@@ -62,7 +62,7 @@
         <include>docs/**</include>
       </includes>
       <excludes>
-        <exclude>docs/examples/**</exclude>
+        <exclude>docs/examples/*.sh</exclude>
       </excludes>
     </fileSet>
   </fileSets>

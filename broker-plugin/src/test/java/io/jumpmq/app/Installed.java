@@ -19,7 +19,7 @@ public final class Installed {
     }
 
     /** Whether a command ends well that tries it. */
-    static boolean has(String what, String... probe) throws InterruptedException {
+    public static boolean has(String what, String... probe) throws InterruptedException {
         boolean there;
         try {
             Process process = new ProcessBuilder(probe)

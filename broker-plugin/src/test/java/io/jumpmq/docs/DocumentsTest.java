@@ -78,6 +78,16 @@ class DocumentsTest {
     }
 
     @Test
+    void theIndexLinksEveryPageOfTheManual() throws IOException {
+        Path index = Path.of("docs/README.md");
+        List<String> links = documents()
+                .filter(page -> page.resolveSibling("README.md").equals(index) && !page.equals(index))
+                .map(page -> "](" + page.getFileName() + ")")
+                .toList();
+        assertThat(ROOT.resolve(index)).content().contains(links);
+    }
+
+    @Test
     void noDifferenceIsToldTwice() throws IOException {
         List<String> subjects = tables(Path.of("docs/compatibility.md")).stream()
                 .flatMap(table -> table.stream().skip(2)) // The head and the rule repeat.

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The same life of a broker again and again, each time with something going wrong at another call to one of its disks. What
- * becomes of the node is as {@code docs/store-recovery.md} says, and what was confirmed is there afterwards, each time.
+ * becomes of the node is as {@code disk-faults.md} says, and what was confirmed is there afterwards, each time.
  */
 class DiskFaultsTest {
     private static final long NOW = 1_700_000_000_000L;
@@ -294,7 +294,7 @@ class DiskFaultsTest {
             }
         }
         System.out.println(String.join(System.lineSeparator(), table));
-        assertThat(Files.readAllLines(Path.of("..", "docs", "store-recovery.md")))
+        assertThat(Files.readAllLines(Path.of("src/test/resources/disk-faults.md")))
                 .containsAll(table);
     }
 }

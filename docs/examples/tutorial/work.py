@@ -1,0 +1,37 @@
+"""Consumes from the elastic queue "jobs" until it is stopped. The event "broken" always fails."""
+import os
+import sys
+
+import pika
+
+if len(sys.argv) != 2:
+    sys.exit("usage: work.py NAME")
+name = sys.argv[1]
+
+
+def process(channel, delivery, _properties, body):
+    event = body.decode()
+    if event == "broken":
+        print(f"{name}: {delivery.routing_key} failed", flush=True)
+        channel.basic_reject(delivery.delivery_tag, requeue=True)
+    else:
+        print(f"{name}: {delivery.routing_key} {event}", flush=True)
+        channel.basic_ack(delivery.delivery_tag)  # Only now is the key's next message delivered.
+
+
+uri = os.environ.get("AMQP_URI", "amqp://localhost")
+with pika.BlockingConnection(pika.URLParameters(uri)) as connection:
+    channel = connection.channel()
+    channel.exchange_declare("jobs", "fanout", durable=True)
+    channel.queue_declare("jobs", durable=True, arguments={
+        "x-elastic": True,
+        "x-delayed-retry-type": "all",
+        "x-delayed-retry-min": 500,
+        "x-delivery-limit": 2,
+        "x-on-delivery-limit": "pause",
+    })
+    channel.queue_bind("jobs", "jobs", "")
+    channel.basic_qos(prefetch_count=20)
+    channel.basic_consume("jobs", process, arguments={"x-member-id": name})
+    print(f"{name} is ready", flush=True)
+    channel.start_consuming()
