@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DocumentsTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
+    private static final Pattern CLASS = Pattern.compile("`((?:[a-z0-9]+\\.)*[A-Z][a-z]\\w+)[`.]");
     private static final Pattern RULE = Pattern.compile("\\|( *:?-+:? *\\|)+");
 
     static Stream<Path> documents() throws IOException {
@@ -85,6 +86,28 @@ class DocumentsTest {
                 .map(page -> "](" + page.getFileName() + ")")
                 .toList();
         assertThat(ROOT.resolve(index)).content().contains(links);
+    }
+
+    @Test
+    void theDesignDocumentsNameOnlyClassesThatExist() throws IOException {
+        List<Path> sources = new ArrayList<>(List.of(Path.of("TransportImpl.java"))); // A class of proton-j.
+        for (String module : List.of("exchange-core", "broker-plugin", "stats-tests")) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
+                files.forEach(sources::add);
+            }
+        }
+        List<String> named = new ArrayList<>();
+        for (Path document : documents().toList()) {
+            if (document.endsWith("ARCHITECTURE.md") || document.startsWith("docs/decisions")) {
+                CLASS.matcher(Files.readString(ROOT.resolve(document)))
+                        .results()
+                        .forEach(name -> named.add(name.group(1)));
+            }
+        }
+        assertThat(named).hasSizeGreaterThan(100);
+        assertThat(named.stream().map(name -> Path.of(name.replace('.', '/') + ".java")))
+                .filteredOn(file -> sources.stream().noneMatch(source -> source.endsWith(file)))
+                .isEmpty();
     }
 
     @Test
