@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Firehose(Broker broker, Loop from, VirtualHost vhost, String connection, int channel, String user) {
     /** Traces are dropped while a loop has sent this much to their queue without a credit grant. */
-    private static final long MAX_OUTSTANDING_BYTES = 8 << 20;
+    private static final long MAX_OUTSTANDING_BYTES = 4 << 20;
 
     private static final String EXCHANGE = "amq.rabbitmq.trace";
 
