@@ -26,7 +26,7 @@ public final class PingFormat implements MessageFormat {
 
     @Override
     public int number() {
-        return MAX_NUMBER;
+        return MAX_NUMBER - 1; // The highest number marks state records.
     }
 
     @Override
