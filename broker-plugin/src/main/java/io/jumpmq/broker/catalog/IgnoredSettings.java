@@ -205,6 +205,9 @@ public final class IgnoredSettings {
             return "it applies only to quorum queues and elastic queues";
         } else if (key.startsWith("delayed-retry-") && RetryArguments.isIncomplete(queue)) {
             return "delayed retry needs delayed-retry-type and a delayed-retry-min above 0";
+        } else if (QueueOption.of(key) == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
+            return "delayed-retry-max is lower, so every delay is "
+                    + settings.retry().maxMillis() + " ms";
         } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
             return "the queue has no dead-letter exchange";
         } else if (!settings.quorum()) {

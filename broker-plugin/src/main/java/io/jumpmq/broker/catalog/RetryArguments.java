@@ -26,6 +26,11 @@ final class RetryArguments {
         return new RetrySettings(type, min, max, multiplier, pauses);
     }
 
+    static boolean isMaximumBelowMinimum(QueueRecord queue) {
+        RetrySettings retry = queue.settings().retry();
+        return retry.isEnabled() && retry.maxMillis() < retry.minMillis();
+    }
+
     /** Whether a queue has only a part of what delayed retry needs, and is not disabled on purpose. */
     static boolean isIncomplete(QueueRecord queue) {
         return !queue.settings().retry().isEnabled()

@@ -68,6 +68,15 @@ class RetryArgumentsTest {
     }
 
     @Test
+    void aMaximumBelowTheMinimumIsReported() {
+        QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 1_000));
+        assertThat(IgnoredSettings.of(queue)).isEmpty();
+
+        catalog.run(policy(Map.of("delayed-retry-max", 10)));
+        assertThat(IgnoredSettings.of(queue)).singleElement().asString().contains("every delay is 10 ms");
+    }
+
+    @Test
     void aSecondDeclarationMayOmitAnOptionButNotChangeIt() {
         catalog.queue("q", Map.of("x-delayed-retry-min", 100));
         catalog.queue("q", Map.of("x-delayed-retry-min", "100"));
