@@ -81,6 +81,7 @@ class StuckKeysTest extends KeyScenario {
         declareRetrying("classic");
         assertThat(stick(new byte[] {-1, '\n'}).path("key").isNull()).isTrue();
         assertThat(queues(0, "stuck work")).contains("--hex ff0a\t");
+        assertThat(queues(0, "peek work --key --hex ff0a")).contains("payload\tpoison");
 
         isRepaired = true;
         queues(0, "retry work --hex ff0a");

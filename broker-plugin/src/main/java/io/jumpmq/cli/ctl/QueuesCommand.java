@@ -8,12 +8,15 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Stack;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** {@code jumpmq queues VERB …}: what scripts do with rabbitmq-queues. */
@@ -53,7 +56,11 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--yes", description = "For force-leader and skip: do not ask for confirmation.")
     boolean yes;
 
-    @Option(names = "--key", paramLabel = "KEY", description = "For peek and redrive: only messages with this key.")
+    @Option(
+            names = "--key",
+            paramLabel = "KEY",
+            preprocessor = ListedKey.class,
+            description = "For peek and redrive: only messages with this key.")
     @Nullable String key;
 
     @Option(names = "--hex", description = "Read a key as hexadecimal bytes.")
@@ -61,6 +68,17 @@ public final class QueuesCommand extends VerbCommand {
 
     @Option(names = "--dry-run", description = "For redrive: show the effect without changing anything.")
     boolean dryRun;
+
+    /** Reads {@code --key --hex ff00}, with the key as {@code stuck} lists it, as {@code --key ff00 --hex}. */
+    static final class ListedKey implements CommandLine.IParameterPreprocessor {
+        @Override
+        public boolean preprocess(Stack<String> rest, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+            if (rest.size() > 1 && rest.peek().equals("--hex")) {
+                rest.push(rest.remove(rest.size() - 2));
+            }
+            return false;
+        }
+    }
 
     /** One verb. Its usage is its name, a placeholder for each argument, and in brackets what is optional. */
     record Entry(String usage, Action action, String summary) {
