@@ -190,7 +190,7 @@ public final class KeyControl {
                 .toList();
         Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
         List<StuckKey> oldest = ids.stream()
-                .map(id -> describe(failing.get(id), unsettled.get(id), counts.getOrDefault(id, 0), nowMillis))
+                .map(id -> describe(id, failing.get(id), unsettled.get(id), counts.getOrDefault(id, 0), nowMillis))
                 .sorted(Comparator.comparingLong(StuckKey::ageMillis).reversed())
                 .limit(limit)
                 .toList();
@@ -198,11 +198,13 @@ public final class KeyControl {
     }
 
     private StuckKey describe(
-            @Nullable KeyState state, @Nullable QueueEntry unsettled, int readyCount, long nowMillis) {
+            long id, @Nullable KeyState state, @Nullable QueueEntry unsettled, int readyCount, long nowMillis) {
         String holder = unsettled == null || unsettled.consumer == null ? null : KeyLookup.nameOf(unsettled.consumer);
+        int atMost = readyCount + (elastic == null ? 0 : elastic.countUnread(id));
         if (state != null) {
             boolean isReady = state.position() != KeyState.NO_MESSAGE && unacked.attemptAt(state.position()) == 0;
-            return state.describe(holder, Math.max(0, readyCount - (isReady ? 1 : 0)), nowMillis);
+            int first = isReady ? 1 : 0;
+            return state.describe(holder, Math.max(0, readyCount - first), Math.max(0, atMost - first), nowMillis);
         }
         QueueEntry entry = Objects.requireNonNull(unsettled);
         return new StuckKey(
@@ -213,6 +215,7 @@ public final class KeyControl {
                 Math.max(0, entry.acquiredCount),
                 -1,
                 holder,
-                readyCount);
+                readyCount,
+                atMost);
     }
 }

@@ -60,8 +60,11 @@ final class KeyVerbs {
 
     /** A binary key is shown as the other verbs take it. */
     private static JsonNode row(JsonNode key) {
+        int waiting = key.path("messages_waiting").asInt();
+        int atMost = key.path("messages_waiting_at_most").asInt();
         return key.<ObjectNode>deepCopy()
                 .put("key", key.path("key").asText("--hex " + key.path("hex").asText()))
+                .put("messages_waiting", waiting + (atMost > waiting ? " to " + atMost : ""))
                 .put("age", seconds(key.path("age_milliseconds")))
                 .put("next_attempt", seconds(key.path("next_attempt_milliseconds")));
     }

@@ -77,6 +77,7 @@ final class KeyResources {
         map.put("next_attempt_milliseconds", key.nextAttemptInMillis() < 0 ? null : key.nextAttemptInMillis());
         map.put("holder", key.holder());
         map.put("messages_waiting", key.waiting());
+        map.put("messages_waiting_at_most", key.waitingAtMost());
         return map;
     }
 

@@ -96,7 +96,8 @@ export class StuckKeys {
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
             { title: "Next attempt", numeric: true, minor: true, cell: row => duration(row.next_attempt_milliseconds) },
             { title: "Holder", minor: true, cell: row => h("bdi", null, row.holder ?? "–") },
-            { title: "Waiting", numeric: true, minor: true, cell: row => count(row.messages_waiting) },
+            { title: "Waiting", numeric: true, minor: true, cell: row =>
+                [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ") },
             { title: "Actions", cell: row => this.#buttons(row) },
         ];
     }

@@ -109,7 +109,7 @@ class ParkedKeysTest {
         test.pass(4);
         assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(BAD, StuckKey.State.RETRYING, 0, 4, 1, 6, null, 1_000));
+                .containsExactly(new StuckKey(BAD, StuckKey.State.RETRYING, 0, 4, 1, 6, null, 1_000, 1_000));
 
         for (int i = 0; i < 1_000; i++) {
             test.pass(10);
@@ -166,7 +166,7 @@ class ParkedKeysTest {
         assertThat(keys.stuck(501, 9, test.now).total()).isZero();
         assertThat(keys.stuck(500, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, -1, "m", 2));
+                .containsExactly(new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 500, 0, -1, "m", 2, 2));
 
         List<Outcome> outcomes = new ArrayList<>();
         keys.find(BAD, hung.position(), found -> outcomes.add(keys.skip(found, test.now)));
@@ -175,6 +175,29 @@ class ParkedKeysTest {
         assertThat(outcomes).containsExactly(Outcome.DONE, Outcome.OTHER_POSITION);
         assertThat(next().position()).isOne();
         assertThat(test.queue.ready()).isOne();
+    }
+
+    @Test
+    void messagesWhoseKeysAreOnlyOnDiskMayBeWaiting() {
+        start(16, Balance.KEYS, RETRY);
+        List.of("bad", "bad", "bad").forEach(this::publish);
+        Delivery first = next();
+        test.queue.pageOut(0);
+        assertWaiting(0, 2);
+        test.requeue(first);
+        assertWaiting(0, 2);
+
+        while (!log.answers.isEmpty()) {
+            test.queue.loaded(log.answers.remove(), test.now);
+        }
+        assertWaiting(2, 2);
+    }
+
+    private void assertWaiting(int atLeast, int atMost) {
+        assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
+                .singleElement()
+                .returns(atLeast, StuckKey::waiting)
+                .returns(atMost, StuckKey::waitingAtMost);
     }
 
     @Test

@@ -53,6 +53,11 @@ public final class KeyLookup {
         return counts;
     }
 
+    /** Counts the messages that {@link #countReady} leaves out, and that may have a key. */
+    public int countUnread(long hash) {
+        return ready.buckets.lineOfKey(hash).shared.pagedOut.size();
+    }
+
     /** For how long a message has been unsettled, up to 49 days. */
     public static long unsettledMillis(QueueEntry entry, long nowMillis) {
         return Integer.toUnsignedLong((int) nowMillis - ((BucketEntry) entry).deliveredMillis);

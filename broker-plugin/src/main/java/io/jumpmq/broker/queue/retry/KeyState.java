@@ -65,7 +65,7 @@ public final class KeyState {
         return isPausedByOperator || isDelayed();
     }
 
-    public StuckKey describe(@Nullable String holder, int waiting, long nowMillis) {
+    public StuckKey describe(@Nullable String holder, int waiting, int waitingAtMost, long nowMillis) {
         StuckKey.State failing = delays > 0 ? StuckKey.State.RETRYING : StuckKey.State.REDELIVERED;
         return new StuckKey(
                 key,
@@ -75,6 +75,7 @@ public final class KeyState {
                 acquiredCount,
                 isScheduled() && !isPaused() ? Math.max(0, dueMillis - nowMillis) : -1,
                 holder,
-                waiting);
+                waiting,
+                waitingAtMost);
     }
 }

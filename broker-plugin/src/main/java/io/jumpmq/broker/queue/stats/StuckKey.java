@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextAttemptInMillis -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
  * @param waiting the key's ready messages behind that one. Paged-out ones count once the queue has read their keys
+ * @param waitingAtMost also counts the paged-out messages of its bucket whose keys the queue has not read
  */
 @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and records are not compared.
 public record StuckKey(
@@ -22,7 +23,8 @@ public record StuckKey(
         int attempts,
         long nextAttemptInMillis,
         @Nullable String holder,
-        int waiting) {
+        int waiting,
+        int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
 
     /** Why a key is stuck. */
