@@ -95,6 +95,16 @@ public final class VirtualHost {
         return drains;
     }
 
+    /** Whether a queue is on an ordered ring, or has yet to drain after a change of one. */
+    public boolean hasOrderedKeys(QueueRecord queue) {
+        return !drains.ofQueue(queue.id()).isEmpty()
+                || exchanges().stream()
+                        .anyMatch(exchange -> exchange.ordering() != null
+                                && exchange.router() instanceof ConsistentHashRouter ring
+                                && ring.state().weights().keySet().stream()
+                                        .anyMatch(member -> queue.equals(member.destination())));
+    }
+
     public VhostLimits limits() {
         return limits;
     }

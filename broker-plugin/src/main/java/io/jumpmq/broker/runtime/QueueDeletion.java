@@ -2,6 +2,7 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
@@ -69,13 +70,21 @@ final class QueueDeletion {
         return state == State.OPEN;
     }
 
+    /** A deletion passes the queue's keys on at once, although consumers may still be processing its deliveries. */
+    private DeleteRequest keepingOrder(DeleteRequest request) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return request.ifEmpty() && vhost != null && vhost.hasOrderedKeys(queue)
+                ? request.countingDeliveries()
+                : request;
+    }
+
     /** Deletes the queue if the request's conditions hold. */
     void request(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         if (!isOpen()) {
             answer.receive(new QueueReply.Unreachable<>());
             return;
         }
-        DeleteResult result = request.check(core.stat(), core.unacknowledged(), queue.move() != null);
+        DeleteResult result = keepingOrder(request).check(core.stat(), core.unacknowledged(), queue.move() != null);
         if (result.status() != Status.DELETED) {
             answer.receive(new QueueReply.Answered<>(result));
             return;

@@ -17,6 +17,11 @@ public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained
         return new DeleteRequest(false, false, false, user);
     }
 
+    /** This request, with {@code ifEmpty} also counting unacknowledged deliveries. */
+    public DeleteRequest countingDeliveries() {
+        return new DeleteRequest(ifUnused, ifEmpty, ifEmpty || ifDrained, user);
+    }
+
     /** The result if a queue in this state is deleted at once, or the refusal if it fails a condition. */
     public DeleteResult check(QueueStat stat, int unacknowledged, boolean isMoving) {
         if (ifUnused && stat.consumers() > 0) {
