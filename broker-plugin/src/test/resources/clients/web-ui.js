@@ -161,6 +161,9 @@ const scenarios = {
     const waits = page.getByRole('table', {name: 'Waits between queues'});
     await waits.getByRole('link', {name: destination}).hover();
     await page.screenshot({path: path.join(shots, 'ordered-waits.png')});
+    await window.visit('queues', '/', destination === 'q1' ? 'q2' : 'q1');
+    await page.getByText('Newer messages wait for a change of the ordered ring orders.').waitFor();
+    await window.visit('rings', '/', 'orders');
 
     await page.getByRole('button', {name: 'Release…'}).click();
     await page.getByRole('button', {name: 'Release', exact: true}).click();

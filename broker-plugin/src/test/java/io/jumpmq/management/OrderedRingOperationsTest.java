@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
@@ -14,9 +15,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What operators see of the ordered ring {@code x}, whose queue {@code old} has three messages and no consumer. */
 class OrderedRingOperationsTest {
@@ -112,6 +116,49 @@ class OrderedRingOperationsTest {
 
         assertThat(api.as("u", "p").post("rings/%2F/x/release", "").text()).contains("queue 'new'", "refused");
         assertThat(api.get("rings/%2F/x").json().path("waiting_queues").asInt()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ifEmptyCountsDeliveriesThatTheDeletionWouldReorder(boolean isUnbound) throws Exception {
+        long tag = channel.basicGet("old", false).getEnvelope().getDeliveryTag();
+        channel.queuePurge("old");
+        if (isUnbound) {
+            ring("set x old=0 new=1 --yes");
+        }
+
+        assertThatThrownBy(() -> connection.createChannel().queueDelete("old", false, true))
+                .hasStackTraceContaining("not empty");
+
+        channel.basicAck(tag, false);
+        assertThat(channel.queueDelete("old", false, true).getMessageCount()).isZero();
+    }
+
+    @Test
+    void ifEmptyIgnoresDeliveriesOfOtherQueues() throws Exception {
+        channel.exchangeDeclare("plain", "x-consistent-hash");
+        channel.queueBind("third", "plain", "1");
+        channel.basicPublish("plain", "key", null, null);
+        await().until(() -> channel.basicGet("third", false) != null);
+
+        assertThat(channel.queueDelete("third", false, true).getMessageCount()).isZero();
+    }
+
+    @Test
+    void aWaitingQueueNamesItsRing() throws Exception {
+        channel.queueDeclare("elastic", true, false, false, Map.of("x-elastic", true));
+        channel.queueBind("elastic", "x", "1");
+        String uri = "http://127.0.0.1:" + broker.managementPort();
+
+        assertThat(api.get("queues/%2F/elastic").json().path("waits_for_rings")).hasToString("[\"x\"]");
+        assertThat(api.get("queues/%2F/old").json().has("waits_for_rings")).isFalse();
+        assertThat(CommandLineRun.of("queues", "members", "elastic", "--uri", uri)
+                        .out())
+                .contains("Newer messages wait for a change of the ordered ring x;");
+
+        ring("release x");
+
+        assertThat(api.get("queues/%2F/elastic").json().has("waits_for_rings")).isFalse();
     }
 
     @Test

@@ -31,6 +31,10 @@ final class ElasticReport {
                     + " Check that publishers set the key.\n");
         }
         queue.path("warnings").forEach(warning -> text.append("WARNING: " + printable(warning.asText()) + "\n"));
+        for (JsonNode ring : queue.path("waits_for_rings")) {
+            text.append("Newer messages wait for a change of the ordered ring " + printable(ring.asText())
+                    + "; 'jumpmq ring show' lists the waits.\n");
+        }
         text.append(queue.path("members").isEmpty() ? "\nNo members.\n" : "\n" + memberTable(queue));
         text.append(hotKeys(queue.path("hot_keys")));
         if (!queue.path("weights").isEmpty()) {

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/members}: the members of an elastic queue. The node that leads the queue answers the questions. */
 public final class MemberResources {
@@ -45,7 +46,7 @@ public final class MemberResources {
     }
 
     void addTo(Routes routes) {
-        routes.get(MEMBERS, onLeader("members", (call, queue, now) -> MemberDocuments.members(node.name(), queue, now)))
+        routes.get(MEMBERS, onLeader("members", (call, queue, now) -> members(queue, now)))
                 .get(
                         MEMBERS + "/locate",
                         onLeader(
@@ -65,6 +66,12 @@ public final class MemberResources {
             }
             return anywhere.apply(call);
         };
+    }
+
+    private Object members(QueueRecord queue, ElasticSnapshot now) {
+        Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
+        RingWait.addRings(document, node.broker(), queue);
+        return document;
     }
 
     private ElasticSnapshot snapshot(Call call, QueueRecord queue) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queues that wait for another to drain, after a change of an ordered ring.
@@ -43,6 +44,18 @@ public record RingWait(Drain drain, List<String> waiting, boolean isChained) {
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    /** Names in a queue's document the rings whose changes it waits for, if there are any. */
+    static void addRings(Map<String, @Nullable Object> document, Broker broker, QueueRecord queue) {
+        List<String> rings = Stream.ofNullable(broker.catalog().vhost(queue.vhost()))
+                .flatMap(vhost -> vhost.drains().awaitedBy(queue.id()).stream())
+                .map(Drain::exchange)
+                .distinct()
+                .toList();
+        if (!rings.isEmpty()) {
+            document.put("waits_for_rings", rings);
+        }
     }
 
     /** At most so many messages are still to be settled. Empty unless this node leads the draining queue. */

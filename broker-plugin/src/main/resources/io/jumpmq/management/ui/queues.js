@@ -16,6 +16,7 @@ import { isDown, outageBanner, stateBadge } from "./outage.js";
 import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
+import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
 import { stuckBadge, StuckKeys } from "./stuck.js";
 import { vhostChoice } from "./vhosts.js";
@@ -60,6 +61,7 @@ function banners(queue) {
                 ", so its counts are unknown. Messages to it are nacked, or dropped if published without confirms.",
             ),
         replicaBanners(queue),
+        waitNotes(queue),
         ignoredNotes(queue),
         autoAckNote(queue),
     ];

@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { count, counted, duration, someOf } from "./format.js";
-import { attempt, badge, card, confirm, notice, table } from "./parts.js";
+import { attempt, badge, card, confirm, notice, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
 function timeout(millis) {
@@ -20,6 +20,17 @@ export function waitEstimate(wait) {
     }
     const time = wait.seconds < 1 ? "less than a second" : `about ${duration(wait.seconds * 1000)}, ${until}`;
     return h("p", null, `${pause} for ${time}.`);
+}
+
+/** One warning for each ordered ring whose change a queue waits for. */
+export function waitNotes(queue) {
+    return (queue.waits_for_rings ?? []).map(ring =>
+        warning(
+            `ring ${ring}`,
+            `Newer messages wait for a change of the ordered ring ${ring}.`,
+            "This queue gained keys, and other queues must first settle their older messages.",
+        ),
+    );
 }
 
 async function release(view, ring) {
