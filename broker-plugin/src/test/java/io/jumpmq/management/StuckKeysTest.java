@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DeliverCallback;
+import io.jumpmq.cli.CommandLineRun;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +121,21 @@ class StuckKeysTest extends KeyScenario {
         assertThat(queues(0, "skip work k --yes")).contains("dropped");
 
         awaitProcessed("2", "3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"y", "n", ""})
+    void skipAsksBeforeItDrops(String answer) throws Exception {
+        channel.queueDeclare("work", true, false, false, ELASTIC);
+        publish("", "work", Map.of("customer", "k"), "1", "2");
+
+        CommandLineRun run =
+                CommandLineRun.answering(answer + "\n", "queues", "skip", "work", "k", "--uri=" + api.base());
+
+        boolean consents = answer.equals("y");
+        assertThat(run.err()).contains("Drop the message? [y/N]");
+        assertThat(run.code()).isEqualTo(consents ? 0 : 64);
+        assertThat(drain("work")).isEqualTo(consents ? List.of("2") : List.of("1", "2"));
     }
 
     @Test

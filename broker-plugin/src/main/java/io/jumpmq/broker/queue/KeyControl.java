@@ -17,6 +17,7 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKey;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -35,16 +36,24 @@ public final class KeyControl {
     private final UnackedMessages unacked;
     private final Deliveries deliveries;
     private final Retries retries;
+    private final OverdueDeliveries overdue;
     private final MessageLog log;
 
     /** Null in a plain queue. */
     private final @Nullable KeyLookup elastic;
 
-    KeyControl(Backlog ready, UnackedMessages unacked, Deliveries deliveries, Retries retries, MessageLog log) {
+    KeyControl(
+            Backlog ready,
+            UnackedMessages unacked,
+            Deliveries deliveries,
+            Retries retries,
+            OverdueDeliveries overdue,
+            MessageLog log) {
         this.ready = ready;
         this.unacked = unacked;
         this.deliveries = deliveries;
         this.retries = retries;
+        this.overdue = overdue;
         this.log = log;
         this.elastic = ready instanceof BucketBacklog buckets ? new KeyLookup(buckets) : null;
     }
@@ -85,8 +94,8 @@ public final class KeyControl {
     }
 
     /**
-     * In a plain queue, the positions of the key's failing messages. In an elastic queue, its hash. A listed key is found by
-     * its text, which may be shortened or stand for a value of another type.
+     * In a plain queue, the positions of the key's failing messages, or else of its unacknowledged head. In an elastic
+     * queue, its hash. A listed key is found by its text, which may be shortened or stand for another type.
      */
     private List<Long> idsOf(byte[] key) {
         List<Long> listed = retries.stuck().values().stream()
@@ -94,7 +103,15 @@ public final class KeyControl {
                 .map(KeyState::id)
                 .sorted()
                 .toList();
-        return listed.isEmpty() && elastic != null ? List.of(MessageKeys.hash(key)) : listed;
+        if (!listed.isEmpty()) {
+            return listed;
+        }
+        return elastic != null
+                ? List.of(MessageKeys.hash(key))
+                : overdue.head()
+                        .filter(head -> Arrays.equals(ready.keyOf(head.message()), key))
+                        .map(this::idOf)
+                        .toList();
     }
 
     private long idOf(QueueEntry entry) {
@@ -170,7 +187,7 @@ public final class KeyControl {
 
     /** Any thread. */
     public StuckFigures figures() {
-        return retries.figures();
+        return overdue.addTo(retries.figures());
     }
 
     /** See {@link KeyOperations#stuck}. */
@@ -179,14 +196,10 @@ public final class KeyControl {
         unacked.entries()
                 .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
         Map<Long, KeyState> failing = retries.stuck();
-        List<QueueEntry> overdue = unsettled.values().stream()
-                .filter(entry -> elastic != null && KeyLookup.unsettledMillis(entry, nowMillis) >= minAgeMillis)
-                .filter(entry -> !failing.containsKey(idOf(entry)))
-                .sorted(Comparator.comparingLong(entry -> -KeyLookup.unsettledMillis(entry, nowMillis)))
-                .toList();
+        List<QueueEntry> held = overdue.find(minAgeMillis, nowMillis);
         List<Long> ids = Stream.concat(
                         failing.keySet().stream().limit(limit),
-                        overdue.stream().limit(limit).map(this::idOf))
+                        held.stream().limit(limit).map(this::idOf))
                 .toList();
         Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
         List<StuckKey> oldest = ids.stream()
@@ -194,7 +207,7 @@ public final class KeyControl {
                 .sorted(Comparator.comparingLong(StuckKey::ageMillis).reversed())
                 .limit(limit)
                 .toList();
-        return new StuckKeys(failing.size() + overdue.size(), oldest);
+        return new StuckKeys(failing.size() + held.size(), oldest);
     }
 
     private StuckKey describe(
@@ -211,7 +224,7 @@ public final class KeyControl {
                 KeyState.shortened(ready.keyOf(entry.message())),
                 StuckKey.State.UNACKNOWLEDGED,
                 entry.position(),
-                KeyLookup.unsettledMillis(entry, nowMillis),
+                overdue.ageMillis(entry, nowMillis),
                 Math.max(0, entry.acquiredCount),
                 -1,
                 holder,

@@ -13,7 +13,6 @@ import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.dedup.Deduplication;
-import io.jumpmq.broker.queue.dedup.IdRecovery;
 import io.jumpmq.broker.queue.delay.DelayBacklog;
 import io.jumpmq.broker.queue.delay.DelayFeed;
 import io.jumpmq.broker.queue.delivery.Claimable;
@@ -29,12 +28,10 @@ import io.jumpmq.broker.queue.elastic.ElasticFeed;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.ForwardPaging;
 import io.jumpmq.broker.queue.forward.Forwarding;
-import io.jumpmq.broker.queue.log.LogReplay;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateRecords;
-import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -51,9 +48,7 @@ import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.queue.stored.Stamp;
-import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +78,7 @@ public final class MessageQueue {
     private final Feed feed;
     private final Consumers consumers;
     private final Retries retries;
+    private final OverdueDeliveries overdue;
     private final Deliveries deliveries;
     private final Deduplication window;
     private final Intake intake;
@@ -125,6 +121,7 @@ public final class MessageQueue {
             this.ready = backlog;
         }
         this.retries = new Retries(settings, ready, storage);
+        this.overdue = new OverdueDeliveries(ready, unacked, retries);
         this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, retries, storage, counters);
         this.window = new Deduplication(settings.deduplicationMillis(), storage, output, counters);
         this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters, window);
@@ -256,7 +253,13 @@ public final class MessageQueue {
 
     /** What operators see of its keys, and do to them. */
     public KeyControl keys() {
-        return new KeyControl(ready, unacked, deliveries, retries, storage.log());
+        return new KeyControl(ready, unacked, deliveries, retries, overdue, storage.log());
+    }
+
+    /** Looks for consumers that hang or defeat ordering. Called periodically. */
+    public void reviewConsumers(long nowMillis) {
+        overdue.review(nowMillis);
+        statistics.reviewConsumers(nowMillis);
     }
 
     /** Gives an outstanding delivery a new header, before its consumer returns it. */
@@ -437,7 +440,10 @@ public final class MessageQueue {
         return dropped;
     }
 
-    /** Forgets all messages and consumers, and leaves the log as it is. Publishers that wait are {@linkplain PublishTicket#abandoned told}. */
+    /**
+     * Forgets all messages and consumers, and leaves the log as it is. Pending publishes are {@linkplain
+     * PublishTicket#abandoned abandoned}.
+     */
     public void abandon() {
         close();
         window.close(PublishTicket::abandoned);
@@ -498,43 +504,8 @@ public final class MessageQueue {
      * is at once unless state records must be read.
      */
     public void recover(LogListener.Recovered recovered, long nowMillis, Runnable then) {
-        publishFrom(recovered.end());
-        LogReplay replay = new LogReplay(storage.log(), () -> isClosed);
-        IdRecovery ids = new IdRecovery(window, storage, nowMillis);
-        Consumer<LogListener.Stored> states = this::stateRecovered;
-        Runnable finish = () -> {
-            restore(recovered);
-            then.run();
-        };
-        replay.read(recovered.states(), states.andThen(ids::visit), this::stateLost, () -> ids.finish(replay, finish));
-    }
-
-    /** The same, on a log that answers reads at once. */
-    void recover(LogListener.Recovered recovered) {
-        recover(recovered, 0, () -> {});
-    }
-
-    private void stateRecovered(LogListener.Stored record) {
-        storage.states().recovered(record);
-        if (StateSlot.PAUSES.has(record)) {
-            retries.recovered(record);
-        }
-    }
-
-    private void stateLost(long position) {
-        output.report(new QueueEvent.StateLost(position));
-        storage.log().delete(position);
-    }
-
-    private void restore(LogListener.Recovered recovered) {
-        if (recovered.last() >= 0) {
-            ready.recover(recovered);
-        }
-        if (recovered.table() != null) {
-            feed.restoreTable(recovered.table());
-        }
-        retries.restorePauses();
-        deadLetters.recover(recovered.dead());
+        new QueueRecovery(storage, ready, feed, retries, deadLetters, window, output)
+                .run(recovered, () -> isClosed, nowMillis, then);
     }
 
     public StateRecords states() {

@@ -519,8 +519,8 @@ final class LocalQueue implements QueueLeader {
 
     /** See {@link QueueRegistry#reviewConsumers}. */
     void reviewConsumers() {
-        if (queue.isElastic()) {
-            loop.submit(statistics -> statistics.reviewConsumers(loop.nowMillis()), core.statistics());
+        if (queue.isElastic() || core.unacknowledged() > 0) { // A stale count only postpones the review.
+            loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
         }
     }
 

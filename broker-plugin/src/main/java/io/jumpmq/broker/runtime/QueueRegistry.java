@@ -166,7 +166,7 @@ public final class QueueRegistry {
 
     // All local queues at once.
 
-    /** Has the elastic queues look for consumers that limit their throughput. Any thread; every few seconds. */
+    /** Has the queues look for consumers that hang or limit their throughput. Any thread; every few seconds. */
     public void reviewConsumers() {
         local.values().forEach(LocalQueue::reviewConsumers);
     }

@@ -31,9 +31,6 @@ final class KeyResources {
     private static final String KEYS = "/queues/{vhost}/{name}/keys/";
     private static final int MAX_LISTED = 1_000;
 
-    /** A delivery that is unacknowledged for so long counts as stuck. */
-    private static final long UNACKNOWLEDGED_MILLIS = 30_000;
-
     private final LeaderRequests leaders;
 
     KeyResources(LeaderRequests leaders) {
@@ -59,7 +56,8 @@ final class KeyResources {
     private Answer stuck(Call call, QueueRecord queue) {
         QueueSelection.requireReadable(call);
         StuckKeys stuck = leaders.ask(
-                queue, (leader, loop, reply) -> leader.keys().stuck(loop, UNACKNOWLEDGED_MILLIS, MAX_LISTED, reply));
+                queue,
+                (leader, loop, reply) -> leader.keys().stuck(loop, KeyOperations.OVERDUE_MILLIS, MAX_LISTED, reply));
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("total", stuck.total());
         map.put("keys", stuck.oldestFirst().stream().map(KeyResources::document).toList());

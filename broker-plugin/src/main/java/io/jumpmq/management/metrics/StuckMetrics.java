@@ -28,7 +28,11 @@ final class StuckMetrics {
         String[] labels = {
             "vhost", stuck.queue().vhost(), "queue", stuck.queue().name()
         };
-        families.gauge("stuck_keys", "Keys that are retrying, redelivered or paused", figures.stuckKeys(), labels);
+        families.gauge(
+                "stuck_keys",
+                "Keys that are retrying, redelivered, paused or unacknowledged for too long",
+                figures.stuckKeys(),
+                labels);
         families.gauge("stuck_oldest_seconds", "Age of the oldest stuck key", stuck.oldestMillis() / 1000.0, labels);
         families.gauge("stuck_paused_keys", "Keys that wait for an operator", figures.pausedKeys(), labels);
         families.gauge("stuck_parked_keys", "Keys that wait while others pass them", figures.parkedKeys(), labels);

@@ -74,7 +74,7 @@ class AssignmentHeadersTest {
         long before = next();
 
         test = start();
-        test.queue.recover(log.recovered(-1));
+        test.queue.recover(log.recovered(-1), 0, () -> {});
         join(true);
         flush();
         assertThat(next()).isGreaterThan(before);

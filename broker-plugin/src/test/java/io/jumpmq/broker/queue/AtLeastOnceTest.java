@@ -75,7 +75,8 @@ class AtLeastOnceTest {
         dieAll(new QueueUnderTest(rules, paging), 1);
         QueueUnderTest after = new QueueUnderTest(rules, paging);
         paging.queue = after.queue;
-        after.queue.recover(new LogListener.Recovered(0, 0, 0, 0, -1, List.of(new LogListener.Died(0, 2))));
+        after.queue.recover(
+                new LogListener.Recovered(0, 0, 0, 0, -1, List.of(new LogListener.Died(0, 2))), 0, () -> {});
         after.reject(after.consumeOne("later"));
         assertThat(after.output.deadLetters).isEmpty();
 
@@ -166,7 +167,7 @@ class AtLeastOnceTest {
 
         QueueUnderTest after = new QueueUnderTest(rules.maxLength(100), paging);
         paging.queue = after.queue;
-        after.queue.recover(new LogListener.Recovered(0, 99, 0, 0, -1, dead));
+        after.queue.recover(new LogListener.Recovered(0, 99, 0, 0, -1, dead), 0, () -> {});
         assertThat(after.queue.figures().dead()).isEqualTo(100);
         assertThat(after.queue.figures().deadBytes()).isEqualTo(290);
         after.publish("refused");
@@ -250,7 +251,8 @@ class AtLeastOnceTest {
 
         QueueUnderTest after = new QueueUnderTest(rules, paging);
         paging.queue = after.queue;
-        after.queue.recover(new LogListener.Recovered(0, 2, 2, 2, -1, List.of(new LogListener.Died(1, 1))));
+        after.queue.recover(
+                new LogListener.Recovered(0, 2, 2, 2, -1, List.of(new LogListener.Died(1, 1))), 0, () -> {});
         paging.answerAll();
         assertThat(after.output.deadLetters).containsExactly("b rejected");
         assertThat(after.queue.figures().persistent()).isEqualTo(3);

@@ -211,7 +211,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private MessageQueue start() {
         log.loadsInOrder = true;
         MessageQueue started = new MessageQueue("holding", QueueSettings.plain(true, false), this, log, now);
-        started.recover(log.recovered(-1));
+        started.recover(log.recovered(-1), 0, () -> {});
         return started;
     }
 

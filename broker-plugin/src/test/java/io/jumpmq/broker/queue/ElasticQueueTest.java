@@ -277,7 +277,7 @@ class ElasticQueueTest {
         publish(keysOf("late", 1).get(0), "1");
         long seen = test.queue.noteSeen();
         test = start(null, 3_000);
-        test.queue.recover(log.recovered(seen));
+        test.queue.recover(log.recovered(seen), 0, () -> {});
 
         QueueConsumer early = join("early");
         assertThat(consumeAll(early)).isEmpty();
@@ -290,7 +290,7 @@ class ElasticQueueTest {
         publish("k", "1");
         log.table = new byte[] {1, 2, 3};
         test = start(null, 0);
-        test.queue.recover(log.recovered(-1));
+        test.queue.recover(log.recovered(-1), 0, () -> {});
 
         assertThat(consumeAll(join("m"))).containsExactly("1");
     }

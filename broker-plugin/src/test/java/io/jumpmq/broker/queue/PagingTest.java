@@ -425,7 +425,7 @@ class PagingTest {
         for (int i = 0; i < 20; i++) {
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), Long.MAX_VALUE, 0, null));
         }
-        queue.recover(new LogListener.Recovered(0, 19, 20, 50, 4, List.of()));
+        queue.recover(new LogListener.Recovered(0, 19, 20, 50, 4, List.of()), 0, () -> {});
         queue.publish(message(20, true), null, NOW);
         assertThat(queue.ready()).isEqualTo(21);
         queue.add(consumer(0), NOW);
@@ -445,14 +445,17 @@ class PagingTest {
                     new Message("", new byte[0], BasicFormat.INSTANCE.header(properties), ("m" + i).getBytes(UTF_8));
             log.kept.put((long) i, new LogListener.Stored(i, message, Long.MAX_VALUE, 0, null));
         }
-        priorities.recover(new LogListener.Recovered(
+        priorities.recover(
+                new LogListener.Recovered(
+                        0,
+                        19,
+                        -1,
+                        List.of(),
+                        IntStream.range(0, 5)
+                                .mapToObj(priority -> new LogListener.Group(priority, 4, 10))
+                                .toList()),
                 0,
-                19,
-                -1,
-                List.of(),
-                IntStream.range(0, 5)
-                        .mapToObj(priority -> new LogListener.Group(priority, 4, 10))
-                        .toList()));
+                () -> {});
         assertThat(priorities.awaitsLoad(false, NOW)).isTrue();
         log.answerAll();
         List<String> order = new ArrayList<>();
@@ -471,7 +474,7 @@ class PagingTest {
             long expires = i < 25 ? NOW - 1 : Long.MAX_VALUE;
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), expires, 0, null));
         }
-        queue.recover(new LogListener.Recovered(0, 29, 30, 80, -1, List.of()));
+        queue.recover(new LogListener.Recovered(0, 29, 30, 80, -1, List.of()), 0, () -> {});
         queue.add(consumer(0), NOW);
         log.answerAll();
         assertThat(delivered).extracting(PagingTest::body).containsExactly("m25", "m26", "m27", "m28", "m29");
@@ -483,7 +486,7 @@ class PagingTest {
             long expires = i == 0 ? NOW + 10 : Long.MAX_VALUE;
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), expires, 0, null));
         }
-        queue.recover(new LogListener.Recovered(0, 1, 2, 4, -1, List.of()));
+        queue.recover(new LogListener.Recovered(0, 1, 2, 4, -1, List.of()), 0, () -> {});
         log.answerAll();
         assertThat(queue.awaitsLoad(false, NOW)).as("m0 is at hand").isFalse();
         assertThat(queue.awaitsLoad(false, NOW + 10)).as("m1 is on its way").isTrue();
@@ -501,7 +504,7 @@ class PagingTest {
         for (int i = 0; i < 40; i++) {
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), Long.MAX_VALUE, 0, null));
         }
-        shortQueue.recover(new LogListener.Recovered(0, 39, 40, 110, -1, List.of()));
+        shortQueue.recover(new LogListener.Recovered(0, 39, 40, 110, -1, List.of()), 0, () -> {});
         log.answerAll();
         assertThat(shortQueue.ready()).isEqualTo(10);
         assertThat(log.kept).hasSize(10).containsKey(39L).doesNotContainKey(29L);
@@ -509,7 +512,7 @@ class PagingTest {
 
     @Test
     void whatTheLogCannotGiveBackIsGone() {
-        queue.recover(new LogListener.Recovered(0, 9, 10, 50, -1, List.of()));
+        queue.recover(new LogListener.Recovered(0, 9, 10, 50, -1, List.of()), 0, () -> {});
         assertThat(queue.awaitsLoad(false, NOW)).isTrue();
         log.answerAll();
         assertThat(Map.of(
@@ -573,7 +576,7 @@ class PagingTest {
         for (int i = 0; i < 40; i++) {
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), NOW + 10 + i, 0, null));
         }
-        queue.recover(new LogListener.Recovered(0, 39, 40, 110, -1, List.of()));
+        queue.recover(new LogListener.Recovered(0, 39, 40, 110, -1, List.of()), 0, () -> {});
         for (long now = NOW; queue.ready() > 0; now = queue.nextDeadline()) {
             assertThat(now).as("with %s ready", queue.ready()).isLessThanOrEqualTo(NOW + 49);
             log.answerAll(now);

@@ -91,6 +91,61 @@ class ParkedKeysTest {
     }
 
     @Test
+    void aHungConsumersKeyCountsOnceUntilItIsAcknowledged() {
+        start(16, Balance.KEYS, RetrySettings.NONE);
+        publish("bad");
+        Delivery hung = next();
+        assertThat(reviewAfter(29_999).stuckKeys()).isZero();
+        assertThat(reviewAfter(1).stuckKeys()).isOne();
+        assertThat(reviewAfter(5).oldestAgeMillis(test.now)).isEqualTo(30_005);
+
+        test.queue.keys().pause(BAD, test.now);
+        assertThat(reviewAfter(1).stuckKeys()).isOne();
+        test.queue.keys().resume(BAD, test.now);
+
+        test.queue.acknowledge(hung, test.now);
+        assertThat(reviewAfter(1).stuckKeys()).isZero();
+        assertThat(reviewAfter(1).oldestAgeMillis(test.now)).isZero();
+    }
+
+    @Test
+    void aPlainQueuesUnacknowledgedHeadIsListedAndSkipped() {
+        test = new QueueUnderTest(Rules.plain());
+        List.of("bad", "later").forEach(this::publish);
+        test.queue.get(false, test.now);
+        test.queue.get(false, test.now);
+        reviewAfter(0);
+        assertThat(reviewAfter(30_000).stuckKeys()).isZero();
+        KeyControl keys = test.queue.keys();
+        assertThat(keys.stuck(30_000, 9, test.now).oldestFirst())
+                .usingRecursiveFieldByFieldElementComparator()
+                .containsExactly(new StuckKey(BAD, StuckKey.State.UNACKNOWLEDGED, 0, 30_000, 0, -1, null, 0, 0));
+
+        keys.find(BAD, 0, found -> keys.skip(found, test.now));
+
+        assertThat(test.queue.unacknowledged()).isOne();
+        assertThat(keys.stuck(30_000, 9, test.now).total()).isZero();
+    }
+
+    private StuckFigures reviewAfter(int millis) {
+        test.pass(millis);
+        test.queue.reviewConsumers(test.now);
+        return test.queue.keys().figures();
+    }
+
+    @Test
+    void aMembersOldestMessageMayBeParked() {
+        start(16, Balance.KEYS, RETRY);
+        test.queue.keys().pause(BAD, test.now);
+        publish("bad");
+        test.pass(60_000);
+
+        assertThat(test.queue.keys().figures().parkedMessages()).isEqualTo(1);
+        assertThat(test.queue.statistics().snapshot(test.now).members().get(0).oldestMillis())
+                .isEqualTo(60_000);
+    }
+
+    @Test
     void aSingleRetryPassesTheBacklog() {
         start(4096, Balance.KEYS, RETRY);
         publish("bad");

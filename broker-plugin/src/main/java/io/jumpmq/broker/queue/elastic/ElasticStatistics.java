@@ -71,10 +71,12 @@ public final class ElasticStatistics {
             ElasticMember awaited = ready.buckets.ownerOf(line);
             if (awaited != null) {
                 backlogs.merge(awaited.id, line.parkedCount(), Integer::sum);
+                line.lines().stream()
+                        .filter(part -> part.count() > 0)
+                        .forEach(part -> oldest.merge(awaited.id, part.headPosition(), Math::min));
             }
             if (awaited != null && line.count() > 0) {
                 behind.add(awaited);
-                oldest.merge(awaited.id, line.headPosition(), Math::min);
             }
         });
         behind.forEach(member -> backlogs.merge(member.id, member.ready, Integer::sum));

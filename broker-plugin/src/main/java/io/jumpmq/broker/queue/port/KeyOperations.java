@@ -9,11 +9,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * What operators see of a queue's keys and do to them, while consumers run. From any loop of the leader's node.
  *
- * <p>In a plain queue the key is the routing key, and only failing messages are found by it.
+ * <p>In a plain queue the key is the routing key, and it finds only failing messages and an unacknowledged head.
  */
 public interface KeyOperations {
     /** In place of a position: whichever message is the key's first. */
     long ANY_POSITION = -1;
+
+    /** A key counts as stuck once a delivery has been unacknowledged for this long. */
+    int OVERDUE_MILLIS = 30_000;
 
     /** The most keys that an elastic queue parks. */
     int MAX_PARKED_KEYS = 10_000;

@@ -1,9 +1,9 @@
 package io.jumpmq.broker.queue.stats;
 
 /**
- * A queue's failing and paused keys, for metrics. In a plain queue, each failing message counts as a key.
+ * A queue's stuck keys, for metrics. In a plain queue, each failing message counts as a key.
  *
- * @param stuckKeys those that are retrying, paused or redelivered
+ * @param stuckKeys those that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
  * @param parkedKeys those that wait for a retry or an operator while other keys pass them
  * @param parkedMessages the ready messages that are known to belong to parked keys
  * @param heldBuckets buckets that wait as a whole, because too many keys are parked

@@ -1,0 +1,92 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.elastic.BucketBacklog;
+import io.jumpmq.broker.queue.elastic.KeyLookup;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds deliveries that stay unacknowledged, by a periodic review. A plain queue keeps no delivery times, so only its
+ * head (the oldest unacknowledged message) has an age, which counts from the first review that saw it.
+ */
+final class OverdueDeliveries {
+    private final Backlog ready;
+    private final UnackedMessages unacked;
+    private final Retries retries;
+
+    // A plain queue's head at the last review.
+    private long headPosition = -1;
+    private int headAttempt;
+    private long headSinceMillis;
+
+    // An elastic queue's overdue keys at the last review.
+    private volatile int keys;
+    private volatile long oldestSinceMillis = QueueEntry.NEVER;
+
+    OverdueDeliveries(Backlog ready, UnackedMessages unacked, Retries retries) {
+        this.ready = ready;
+        this.unacked = unacked;
+        this.retries = retries;
+    }
+
+    void review(long nowMillis) {
+        if (ready instanceof BucketBacklog) {
+            List<QueueEntry> overdue = find(KeyOperations.OVERDUE_MILLIS, nowMillis);
+            oldestSinceMillis = overdue.isEmpty() ? QueueEntry.NEVER : nowMillis - ageMillis(overdue.get(0), nowMillis);
+            keys = overdue.size();
+        } else if (!isHeadHeld()) {
+            headPosition =
+                    unacked.entries().mapToLong(QueueEntry::position).min().orElse(-1);
+            headAttempt = unacked.attemptAt(headPosition);
+            headSinceMillis = nowMillis;
+        }
+    }
+
+    private boolean isHeadHeld() {
+        return headPosition >= 0 && unacked.attemptAt(headPosition) == headAttempt;
+    }
+
+    /** A plain queue's head, if its consumer has held it since the last review. */
+    Stream<QueueEntry> head() {
+        return isHeadHeld() ? unacked.entries().filter(entry -> entry.position() == headPosition) : Stream.empty();
+    }
+
+    /** One delivery of at least this age for each key that is not failing or paused, the oldest first. */
+    List<QueueEntry> find(long minAgeMillis, long nowMillis) {
+        Set<Long> seen = new HashSet<>();
+        return (ready instanceof BucketBacklog ? unacked.entries() : head())
+                .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
+                .sorted(Comparator.comparingLong(entry -> -ageMillis(entry, nowMillis)))
+                .filter(entry -> {
+                    long id = ready.keyId(entry.message(), entry.position());
+                    return !retries.stuck().containsKey(id) && seen.add(id);
+                })
+                .toList();
+    }
+
+    long ageMillis(QueueEntry entry, long nowMillis) {
+        return ready instanceof BucketBacklog
+                ? KeyLookup.unsettledMillis(entry, nowMillis)
+                : nowMillis - headSinceMillis;
+    }
+
+    /** Any thread. A plain queue's head does not count, because other messages pass it. */
+    StuckFigures addTo(StuckFigures failing) {
+        return new StuckFigures(
+                failing.stuckKeys() + keys,
+                failing.parkedKeys(),
+                failing.pausedKeys(),
+                failing.parkedMessages(),
+                failing.heldBuckets(),
+                Math.min(failing.oldestSinceMillis(), oldestSinceMillis));
+    }
+}

@@ -1,0 +1,62 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.dedup.Deduplication;
+import io.jumpmq.broker.queue.dedup.IdRecovery;
+import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.forward.DeadLettering;
+import io.jumpmq.broker.queue.log.LogReplay;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** Restores a queue from its log: first the state records and deduplication ids, then the messages. */
+record QueueRecovery(
+        QueueStorage storage,
+        Backlog ready,
+        Feed feed,
+        Retries retries,
+        DeadLettering deadLetters,
+        Deduplication window,
+        QueueOutput output) {
+    /** See {@link MessageQueue#recover}. */
+    void run(LogListener.Recovered recovered, BooleanSupplier isClosed, long nowMillis, Runnable then) {
+        storage.continueFrom(recovered.end());
+        LogReplay replay = new LogReplay(storage.log(), isClosed);
+        IdRecovery ids = new IdRecovery(window, storage, nowMillis);
+        Consumer<LogListener.Stored> states = this::stateRecovered;
+        Runnable finish = () -> {
+            restore(recovered);
+            then.run();
+        };
+        replay.read(recovered.states(), states.andThen(ids::visit), this::stateLost, () -> ids.finish(replay, finish));
+    }
+
+    private void stateRecovered(LogListener.Stored record) {
+        storage.states().recovered(record);
+        if (StateSlot.PAUSES.has(record)) {
+            retries.recovered(record);
+        }
+    }
+
+    private void stateLost(long position) {
+        output.report(new QueueEvent.StateLost(position));
+        storage.log().delete(position);
+    }
+
+    private void restore(LogListener.Recovered recovered) {
+        if (recovered.last() >= 0) {
+            ready.recover(recovered);
+        }
+        if (recovered.table() != null) {
+            feed.restoreTable(recovered.table());
+        }
+        retries.restorePauses();
+        deadLetters.recover(recovered.dead());
+    }
+}
