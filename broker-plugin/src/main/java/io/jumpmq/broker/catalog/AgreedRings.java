@@ -70,7 +70,7 @@ public final class AgreedRings {
         return mixed;
     }
 
-    /** Whether another node's digest at an entry is the one here; also when nobody has noted it here. */
+    /** Whether another node's digest at a log index matches this node's; true if this node has none for it. */
     public boolean agree(long index, long digest) {
         Note note = notes.get(index);
         if (note != null && note.digest != digest) {

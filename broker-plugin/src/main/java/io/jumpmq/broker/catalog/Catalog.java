@@ -76,7 +76,7 @@ public final class Catalog {
         return cluster;
     }
 
-    /** What somebody wants to be kept, as JSON by name. */
+    /** The values are JSON. */
     public Map<String, String> globalParameters() {
         return Collections.unmodifiableMap(globalParameters);
     }
@@ -109,7 +109,7 @@ public final class Catalog {
                 .toList();
     }
 
-    /** The life of a node that is the last one to have begun; null for a node of which nobody has heard. */
+    /** A node's latest incarnation; null for an unknown node. */
     public @Nullable Incarnation incarnation(NodeId node) {
         return nodes.get(node);
     }
@@ -120,7 +120,7 @@ public final class Catalog {
         return new QueueSite(nodes.getOrDefault(site.node().node(), site.node()), site.id());
     }
 
-    /** How many queues are at home on a node. */
+    /** How many queues a node leads. */
     public int queuesAt(NodeId node) {
         return replicas.homesOn(node);
     }

@@ -3,12 +3,12 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.queue.port.QueuePort;
 import org.jspecify.annotations.Nullable;
 
-/** Told of changes, on the catalog's loop. */
+/** Receives the catalog's changes, on the catalog's loop. */
 public interface CatalogObserver {
     /** A queue came to be. Answers where to reach it; null: nowhere. */
     @Nullable QueuePort queueDeclared(QueueRecord queue);
 
-    /** A queue has another home or other replicas. Its port stays the same. */
+    /** A queue has a new leader or other replicas. Its port stays the same. */
     void queuePlaced(QueueRecord queue);
 
     /** A queue is gone; nothing is routed to it any more. */
@@ -20,7 +20,7 @@ public interface CatalogObserver {
     /** A queue has a new epoch, or a {@link Drain} that it waited for has ended. */
     default void queueDrainsChanged(QueueRecord queue) {}
 
-    /** A virtual host is gone: nobody may stay connected to it. */
+    /** A virtual host was deleted, so its connections must close. */
     void vhostDeleted(String vhost);
 
     /** A user is gone, and should not stay connected. */

@@ -52,7 +52,7 @@ public sealed interface Change {
     }
 
     /**
-     * An exchange came to be.
+     * An exchange was declared.
      *
      * @param home the node and its incarnation that it was declared on
      */
@@ -80,10 +80,10 @@ public sealed interface Change {
     }
 
     /**
-     * A queue came to be.
+     * A queue was declared.
      *
      * @param id never used for another queue
-     * @param home the node that has its messages, and the incarnation that it ends with if it is not recoverable
+     * @param home its leader, and the incarnation that it ends with if it is not recoverable
      * @param owner the connection it is exclusive to; null: none
      * @param elastic not implied by the arguments: earlier releases stored {@code x-elastic} and ignored it
      */
@@ -121,16 +121,16 @@ public sealed interface Change {
             return durable && owner == null;
         }
 
-        /** The same with another home. */
+        /** A copy with another leader. */
         public QueueDeclared at(Incarnation newHome) {
             return new QueueDeclared(vhost, name, id, durable, autoDelete, newHome, owner, arguments, elastic);
         }
     }
 
     /**
-     * A queue has another home, or a move has come further.
+     * A queue has a new leader, or its move has advanced.
      *
-     * @param move what is not there yet; null: all is
+     * @param move the move in progress; null if there is none
      */
     record QueuePlaced(
             String vhost,
@@ -538,7 +538,7 @@ public sealed interface Change {
      */
     record Refusal(int index, ReplyCode reply, String text) {}
 
-    /** Handles each kind: whoever handles one handles all. */
+    /** Has a method for each kind of change, so that the compiler finds a missing case. */
     interface Visitor<R> {
         R exchangeDeclared(ExchangeDeclared change);
 

@@ -146,7 +146,7 @@ public final class ClusterRecord {
         return window != null && window.isDecided(number);
     }
 
-    /** What a request has come to; null when nobody knows, or it has been answered. On the catalog's loop. */
+    /** A request's result; null if it is unknown or already answered. On the catalog's loop. */
     public Change.@Nullable RequestDecided decided(Incarnation origin, long number) {
         RequestWindow window = windows.get(origin);
         return window == null ? null : window.find(number);
@@ -329,7 +329,7 @@ public final class ClusterRecord {
         windows.computeIfAbsent(decided.origin(), unused -> new RequestWindow()).add(decided);
     }
 
-    /** Nobody of its earlier lives asks any more. */
+    /** Forgets the requests of a node's earlier incarnations. */
     void ended(Incarnation now) {
         windows.keySet().removeIf(origin -> origin.endedBefore(now));
         evicted.keySet().removeIf(its -> its.endedBefore(now));

@@ -63,7 +63,8 @@ public sealed interface Command {
      *
      * @param connection the one that asks
      * @param exclusive only that connection may use it, and it goes away with it
-     * @param isSpread whether its home is the node that is home to the fewest, unless its arguments or a policy say where
+     * @param isSpread whether its leader is the node that leads the fewest queues, unless its arguments or a policy say
+     *     where
      * @param groupSize the replicas of a quorum queue whose arguments give no number
      */
     record DeclareQueue(
@@ -90,7 +91,9 @@ public sealed interface Command {
             this(vhost, name, durable, exclusive, autoDelete, arguments, connection, isSpread, ReplicaSet.DEFAULT_SIZE);
         }
 
-        /** One whose home is the node of that connection, unless its arguments or a policy say otherwise. */
+        /**
+         * Declares a queue whose leader is the node of that connection, unless its arguments or a policy say otherwise.
+         */
         public DeclareQueue(
                 String vhost,
                 String name,
@@ -113,7 +116,7 @@ public sealed interface Command {
                     vhost, name, durable, exclusive, autoDelete, others, connection, isSpread, groupSize);
         }
 
-        /** The same, to be at home where the fewest are. */
+        /** A copy that places the leader on the node that leads the fewest queues. */
         public DeclareQueue spread() {
             return new DeclareQueue(
                     vhost, name, durable, exclusive, autoDelete, arguments, connection, true, groupSize);
@@ -227,7 +230,9 @@ public sealed interface Command {
         }
     }
 
-    /** Deletes a temporary queue whose home has been unreachable for too long, unless it has another home by now. */
+    /**
+     * Deletes a temporary queue whose leader has been unreachable for too long, unless it has another leader by now.
+     */
     record EvictQueue(String vhost, String name, long id, NodeId home) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -349,7 +354,7 @@ public sealed interface Command {
     }
 
     /**
-     * Keeps what somebody wants to be kept for the whole cluster.
+     * Sets a cluster-wide runtime parameter.
      *
      * @param value JSON
      */
@@ -437,7 +442,7 @@ public sealed interface Command {
         }
     }
 
-    /** Gives a queue another home, to which its messages go. */
+    /** Moves a queue and its messages to another node. */
     record MoveQueue(String vhost, String name, NodeId to) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -448,7 +453,7 @@ public sealed interface Command {
     /**
      * A node has done its part in a move.
      *
-     * @param home the id of the new home's {@code QueueSite}: another move is not meant
+     * @param home the id of the new leader's {@code QueueSite}, which identifies the move
      */
     record StepMove(String vhost, String name, long home, QueueMove.Step step, Incarnation by)
             implements InVirtualHost {
@@ -549,7 +554,7 @@ public sealed interface Command {
         }
     }
 
-    /** Handles each kind: whoever handles one handles all. */
+    /** Has a method for each kind of command, so that the compiler finds a missing case. */
     interface Visitor<R> {
         R declareExchange(DeclareExchange command);
 

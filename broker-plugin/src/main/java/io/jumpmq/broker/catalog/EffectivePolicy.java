@@ -25,7 +25,7 @@ public record EffectivePolicy(
         return of(policies, quorum ? Policy.Target.QUORUM_QUEUES : Policy.Target.CLASSIC_QUEUES, queue.name());
     }
 
-    /** For the default exchange none: it is nobody's, and that its name fits many patterns means nothing. */
+    /** No policy applies to the default exchange, even if a pattern matches its empty name. */
     public static EffectivePolicy of(Iterable<Policy> policies, Change.ExchangeDeclared exchange) {
         return exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                 ? NONE

@@ -163,9 +163,9 @@ public final class ExchangeRecord implements Destination {
     }
 
     /**
-     * Lets a change of its bindings pass.
+     * Checks that its bindings can be changed.
      *
-     * @throws AmqpException PRECONDITION_FAILED when nobody can judge it, for the type is missing
+     * @throws AmqpException PRECONDITION_FAILED if its exchange type is not installed
      */
     public void requireType() {
         if (waitsForType()) {

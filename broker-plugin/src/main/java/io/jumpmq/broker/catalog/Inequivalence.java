@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Declaring again what exists must name the same properties; what differs is told in RabbitMQ's words. */
+/** Checks that a redeclaration has the same properties, and reports a difference with RabbitMQ's error text. */
 public final class Inequivalence {
     private Inequivalence() {}
 

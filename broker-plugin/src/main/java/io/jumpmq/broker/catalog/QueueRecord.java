@@ -143,7 +143,7 @@ public final class QueueRecord implements Destination {
                         set == null ? GroupSize.initial(declared.arguments(), ReplicaSet.DEFAULT_SIZE) : set.size());
     }
 
-    /** What is not at home yet; null: all is. */
+    /** The move in progress; null if there is none. */
     public @Nullable QueueMove move() {
         return placed instanceof Change.QueuePlaced moved ? moved.move() : null;
     }

@@ -86,12 +86,12 @@ public final class ReplicaIndex {
         return nodes.computeIfAbsent(node, unused -> new OnNode());
     }
 
-    /** How many queues a node leads or is the home of. */
+    /** How many queues a node leads. */
     int homesOn(NodeId node) {
         return on(node).homes;
     }
 
-    /** The {@linkplain QueueRecord#isTemporary temporary queues} whose home is this node. */
+    /** The {@linkplain QueueRecord#isTemporary temporary queues} that a node leads. */
     public Collection<QueueRecord> temporaryOn(NodeId node) {
         return Collections.unmodifiableSet(on(node).temporary);
     }

@@ -260,7 +260,7 @@ public final class Rings {
         }
     }
 
-    /** One record for the bindings and the ring: nobody ever sees one without the other. */
+    /** Puts the bindings and the ring into one record, so that they change atomically. */
     private static List<Change> changes(VirtualHost vhost, ExchangeRecord exchange, RingState<RingMember> after) {
         if (exchange.autoDelete() && after.bucketCount() == 0 && !exchange.bindings.isEmpty()) {
             return new Removal().exchange(exchange).changes();

@@ -76,7 +76,7 @@ public final class VirtualHost {
                         QueueArguments.TYPE, new LongString(defaultQueueType().getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Has what goes through it told to whoever listens, until the broker starts again; an empty name ends that. Any thread. */
+    /** Turns the firehose tracer on until the broker restarts; an empty name turns it off. Any thread. */
     public void trace(String node) {
         tracedBy = node;
     }
@@ -377,7 +377,7 @@ public final class VirtualHost {
         routeOrDrop(exchange, message, routing, true);
     }
 
-    /** As {@link #route}, for what nobody answers for: where a plugin fails, it goes nowhere. */
+    /** As {@link #route}, but drops the message if an exchange plugin fails. */
     public void routeOrDrop(ExchangeRecord exchange, Message message, Routing routing) {
         routeOrDrop(exchange, message, routing, false);
     }
@@ -450,7 +450,7 @@ public final class VirtualHost {
         return requireExchange(name);
     }
 
-    /** Its bindings are the queues that there are: nobody makes or takes one, whichever way the command comes. */
+    /** Refuses the default exchange, whose bindings are implicit and cannot be added or removed. */
     public static void requireNotDefault(String exchange) {
         if (exchange.equals(VirtualHost.DEFAULT_EXCHANGE)) {
             throw new AmqpException(ReplyCode.ACCESS_REFUSED, "operation not permitted on the default exchange");

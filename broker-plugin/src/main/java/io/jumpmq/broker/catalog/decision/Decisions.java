@@ -255,7 +255,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     // Nodes and connections.
 
-    /** What a node asked for in an earlier incarnation may come late: nobody would ever take it away again. */
+    /** Refuses a late request from a node's earlier incarnation, whose result would never be cleaned up. */
     private void requireAlive(ConnectionId connection) {
         catalog.cluster().requireMember(connection.node().node());
         Incarnation alive = catalog.incarnation(connection.node().node());

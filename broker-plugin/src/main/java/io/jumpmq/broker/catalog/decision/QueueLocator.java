@@ -23,8 +23,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the home of a new queue: the node where it is declared, or the one that is home to the fewest, if its arguments, a policy or that node's settings want that.
- * What only one connection may use stays with that connection's node. A quorum queue's home is its leader; its followers are chosen here too.
+ * Chooses a new queue's leader and followers. The leader is the declaring node, or the node that leads the fewest
+ * queues if arguments, a policy or settings ask for that. An exclusive queue stays on its connection's node.
  */
 final class QueueLocator {
     private final Catalog catalog;
@@ -33,7 +33,7 @@ final class QueueLocator {
         this.catalog = catalog;
     }
 
-    /** The changes that declare a queue at its home, with its replicas if it gets any. */
+    /** The changes that declare a queue on its leader, with its replicas if it gets any. */
     List<Change> place(Change.QueueDeclared queue, Iterable<Policy> policies, Command.DeclareQueue command) {
         boolean isQuorum = QueueArguments.isQuorum(queue.arguments());
         if (isQuorum) {

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides where queues go that have another home than the one where they were declared. */
+/** Decides the moves of queues between nodes. */
 final class QueueMoves {
     private final Catalog catalog;
 

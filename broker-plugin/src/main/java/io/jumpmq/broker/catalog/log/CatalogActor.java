@@ -34,7 +34,7 @@ import java.util.function.Function;
  * have it decided and applied.
  */
 public final class CatalogActor implements CatalogLog.Machine {
-    /** How much of a command is told. */
+    /** The most characters of a command that a report shows. */
     private static final int SHOWN = 500;
 
     private final Loop loop;
@@ -45,10 +45,10 @@ public final class CatalogActor implements CatalogLog.Machine {
     private final Receiver<Request> propose = this::onRequest;
     private final Receiver<Sequence> proposeEach = this::onSequence;
 
-    /** Whether all live nodes are waited for where nobody says otherwise. */
+    /** Whether a change waits for all live nodes by default. */
     private volatile boolean awaitsAll;
 
-    /** Whether queues go where the fewest are, if nobody says where. */
+    /** Whether a new queue goes to the node with the fewest queues by default. */
     private volatile boolean spreadsQueues;
 
     private volatile int groupSize = ReplicaSet.DEFAULT_SIZE;
@@ -316,9 +316,9 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * What goes wrong while something is decided has touched nothing, and is answered. After that, nothing may go wrong.
+     * An error during the decision changes nothing, and is returned to the caller. Later steps must not fail.
      *
-     * @param request who is told
+     * @param request receives the result
      */
     private void carryOut(List<Command> asked, Request request, Runnable proposal) {
         try {

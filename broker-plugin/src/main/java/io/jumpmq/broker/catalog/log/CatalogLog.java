@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The door through which the catalog changes. Whoever wants a change proposes commands; the log puts them into an order, has
- * the catalog decide them in that order, keeps what was decided, and only then has it applied: nobody ever sees what is not
- * recorded. One node keeps a journal; nodes that agree on an order each decide for themselves.
+ * Orders all changes to the catalog. Callers propose commands; the log has the catalog decide them in order, and
+ * records each result before it is applied. A single node keeps a journal; in a cluster, the nodes agree on the order
+ * and each computes the results.
  */
 public interface CatalogLog {
     /** What a decision may add, in bytes. */
@@ -23,9 +23,10 @@ public interface CatalogLog {
     /**
      * Commands that are carried out together, or not at all.
      *
-     * @param user who wants it; empty: the broker itself
-     * @param awaited whether somebody waits for the answer
-     * @param atMillis when it was asked for, in milliseconds since 1970: for what people read, and the same for all who decide it
+     * @param user the requesting user; empty: the broker itself
+     * @param awaited whether a caller waits for the answer
+     * @param atMillis when it was asked for, in milliseconds since 1970: for what people read, and the same for all who
+     *     decide it
      */
     record Batch(List<Command> commands, String user, boolean awaited, long atMillis) {
         /** Each of its commands by itself. */
@@ -63,7 +64,7 @@ public interface CatalogLog {
         }
     }
 
-    /** The catalog, to whoever keeps its order. On the catalog's loop. */
+    /** The catalog as the log's state machine. On the catalog's loop. */
     interface Machine {
         /**
          * Decides a batch on the catalog as it is; changes nothing.
@@ -97,7 +98,7 @@ public interface CatalogLog {
          */
         record Refused(int index, AmqpException reason) implements Outcome {}
 
-        /** The disk here is full; what only takes away is never told this. */
+        /** This node's disk is full. Deletions never get this outcome. */
         static Outcome noRoom() {
             return new Refused(
                     -1,
@@ -112,7 +113,7 @@ public interface CatalogLog {
         /** Too few nodes can be reached to agree on it. */
         record NoQuorum(String why) implements Outcome {}
 
-        /** It was handed over, and nobody has said what became of it: it may still be made. */
+        /** The batch was proposed, but no result arrived. It may still be committed. */
         record Unknown(String why) implements Outcome {}
 
         /**
@@ -122,10 +123,10 @@ public interface CatalogLog {
          */
         record NotEverywhere(List<String> behind) implements Outcome {}
 
-        /** Nobody knows whether it is recorded. */
+        /** The batch may or may not have been recorded. */
         record Failed(String why) implements Outcome {}
 
-        /** What the client is told; null when it was committed. */
+        /** The error for the client; null if the batch was committed. */
         default @Nullable AmqpException failure() {
             if (this instanceof Refused refused) {
                 return refused.reason();
@@ -165,15 +166,16 @@ public interface CatalogLog {
     /**
      * Proposes a batch. On the catalog's loop.
      *
-     * @param answer told once, by any thread
+     * @param answer called once, by any thread
      */
     void propose(Batch batch, Consumer<Outcome> answer);
 
     /**
-     * Proposes commands that are carried out one after the other, each by itself, up to the first that fails. On the catalog's loop.
+     * Proposes commands that are carried out one after the other, each by itself, up to the first that fails. On the
+     * catalog's loop.
      *
-     * @param answer told once, by any thread, what the first of them came to, in their order and at least one. Of those without an outcome
-     *     nothing has been done: whoever still wants them proposes them again
+     * @param answer called once, on any thread, with the outcomes of the first commands (at least one), in order. The
+     *     others were not executed, and the caller may propose them again
      */
     default void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         propose(batch.each().get(0), outcome -> answer.accept(List.of(outcome)));
@@ -190,9 +192,10 @@ public interface CatalogLog {
     }
 
     /**
-     * Waits until all live nodes have made the changes that this one has, or too long. Called from {@link #afterApplying}.
+     * Waits until all live nodes have made the changes that this one has, or too long. Called from {@link
+     * #afterApplying}.
      *
-     * @param behind told once, by any thread: the names of those that have not; empty: there is none
+     * @param behind called once, on any thread, with the names of those that have not
      */
     default void awaitOthers(Consumer<List<String>> behind) {
         behind.accept(List.of());

@@ -3,10 +3,10 @@ package io.jumpmq.broker.catalog.log;
 import java.io.IOException;
 
 /**
- * Where a node keeps its catalog, whoever decides on the order of its changes: on the disk first, then applied, so that nothing builds
- * on what the next start would not find. On the catalog's loop.
+ * Stores a node's catalog. Changes are written before they are applied, so that nothing depends on state that a restart
+ * would lose. On the catalog's loop.
  *
- * <p>Each method that throws {@link IOException} has met a disk that fails, which ends the node: nobody knows what is recorded.
+ * <p>An {@link IOException} means a disk failure. It stops the node, because the stored state is unknown.
  */
 public interface CatalogRecorder {
     /**
@@ -19,8 +19,8 @@ public interface CatalogRecorder {
     boolean record(CatalogLog.Decision decision, CatalogLog.Machine catalog) throws IOException;
 
     /**
-     * Has something run, by any thread, when a loss of power would take nothing any more that is recorded by now; never, if the disk fails
-     * before. What nobody waits for is flushed when something is that builds on it.
+     * Runs an action, on any thread, once all records so far are flushed; never, if the disk fails first. Other records
+     * are flushed together with the first later one that a caller waits for.
      */
     void whenFlushed(Runnable action);
 

@@ -3,7 +3,7 @@ package io.jumpmq.broker.catalog.log;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** Nothing can be agreed on now. Whoever asks again later may be lucky; what its connection publishes and consumes goes on. */
+/** The cluster has no quorum for a catalog change. A retry may succeed; publishing and consuming continue. */
 public final class NoQuorumException extends AmqpException {
     private static final long serialVersionUID = 1L;
 

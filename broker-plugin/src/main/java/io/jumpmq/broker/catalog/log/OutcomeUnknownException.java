@@ -3,7 +3,7 @@ package io.jumpmq.broker.catalog.log;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** Something was asked for, and nobody has said in time what became of it: it may be done, or be done yet. */
+/** A request got no result in time. It may have taken effect, or may still do so. */
 public final class OutcomeUnknownException extends AmqpException {
     private static final long serialVersionUID = 1L;
 

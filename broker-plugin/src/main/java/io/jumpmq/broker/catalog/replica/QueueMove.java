@@ -7,11 +7,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a queue that moves has left behind. Until the last step publishers send it there, and what they send follows the rest.
+ * A queue's move in progress. Until the last step, publishers send to the old node, which forwards in order.
  *
- * @param from where that lies
- * @param isLastStep publishers wait until all is at the new home
- * @param left the nodes from which nothing more comes to where it was
+ * @param from the old location
+ * @param isLastStep whether publishers wait until all messages have reached the new leader
+ * @param left the nodes that have stopped sending to the old location
  */
 public record QueueMove(QueueSite from, boolean isLastStep, List<NodeId> left) {
     /** What takes a move further. */

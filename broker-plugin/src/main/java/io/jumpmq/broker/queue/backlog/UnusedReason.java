@@ -4,6 +4,6 @@ package io.jumpmq.broker.queue.backlog;
 public enum UnusedReason {
     /** It is an auto-delete queue, and its last consumer has gone. */
     LAST_CONSUMER_GONE,
-    /** Nobody consumed from it, got from it or declared it again for as long as {@code x-expires} allows. */
+    /** It had no consumer, get or redeclaration for the time of {@code x-expires}. */
     EXPIRED
 }

@@ -21,7 +21,7 @@ public interface ConsumerEndpoint {
      */
     void wantsCredit(QueueConsumer consumer);
 
-    /** The queue was told to drain, and cannot use {@code count} of the credit that the consumer had: it is gone. */
+    /** A drain has ended, and cancelled {@code count} of the consumer's unused credit. */
     void creditReturned(QueueConsumer consumer, int count);
 
     /** See {@link Subscriber#holder}. */

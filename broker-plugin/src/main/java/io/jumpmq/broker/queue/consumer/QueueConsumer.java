@@ -6,12 +6,10 @@ import io.jumpmq.broker.queue.settings.MemberOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer of one queue, and how much it may be sent. Whoever creates it hands it to {@code MessageQueue.add}; from
- * then on the queue's loop alone touches what changes in it.
+ * A consumer of one queue, with its flow control. After {@code MessageQueue.add}, only the queue's loop changes it.
  *
- * <p>Three brakes can hold it back: its prefetch limit, its output window, and its credit (see
- * {@link #needsCredit}). A consumer that is held back when its turn comes loses it; when the brake is off it lines up at
- * the end.
+ * <p>Its prefetch limit, its output window and its credit ({@link #needsCredit}) can each block it. A blocked consumer
+ * loses its turn, and rejoins at the end when it is unblocked.
  */
 public final class QueueConsumer {
     /** A group of consumers that a dispatcher treats as one. */
@@ -42,7 +40,7 @@ public final class QueueConsumer {
     /** How many messages it may still be delivered, if it {@linkplain #needsCredit needs} credit for each. */
     public int credit;
 
-    /** Whether its channel was told that a message waits for credit, and has not given any since. */
+    /** Whether the queue has asked its channel for credit, and received none since. */
     public boolean wantsCredit;
 
     // Its place among those that are served in turn: see RoundRobin.

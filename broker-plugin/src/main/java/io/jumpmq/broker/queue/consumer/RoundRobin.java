@@ -28,7 +28,7 @@ public final class RoundRobin {
 
     @Nullable private Rank highest;
 
-    /** Who is next; null if nobody has room. */
+    /** The next consumer; null if none has capacity. */
     public @Nullable QueueConsumer first() {
         for (Rank rank = highest; rank != null; rank = rank.lower) {
             if (rank.first != null) {

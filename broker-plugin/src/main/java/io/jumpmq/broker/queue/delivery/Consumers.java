@@ -22,9 +22,9 @@ public final class Consumers {
     private final List<QueueConsumer> all = new ArrayList<>();
 
     /**
-     * Consumers that have left while they held messages which come back: surely if their channel has closed, probably if it
-     * was the single active one. Before that nobody is served: another consumer would see what was published later first.
-     * An elastic queue does not ask for that: its buckets have holders.
+     * Consumers that have left while they held messages which come back: surely if their channel has closed, probably
+     * if it was the single active one. Deliveries wait for these messages, so that later ones do not overtake them. An
+     * elastic queue does not need this: its buckets have holders.
      */
     private final List<Awaited> awaited = new ArrayList<>();
 

@@ -25,7 +25,7 @@ public interface MessageLog {
     /** As {@link #delete}, for all from {@code first} to {@code last}. */
     void deleteAll(long first, long last);
 
-    /** An entry came back to its queue once more; told only where that is limited. */
+    /** Records a requeue. Called only if the queue has a delivery limit. */
     void returned(QueueEntry entry);
 
     /** An entry says something else before its body than when it was appended. */

@@ -2,7 +2,7 @@ package io.jumpmq.broker.queue.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** What the publisher of one message is told by one queue: exactly one of these, once. Called on the queue's loop. */
+/** A queue's answer to one publish. The queue calls exactly one method, once, on its loop. */
 public interface PublishTicket {
     /** The queue has taken over: the message is stored if it has to be, or has left it for good. */
     void accepted();
@@ -23,7 +23,7 @@ public interface PublishTicket {
         return false;
     }
 
-    /** Says that it is accepted, if somebody wants to know. */
+    /** Accepts the publish, if it has a ticket. */
     static void accept(@Nullable PublishTicket ticket) {
         if (ticket != null) {
             ticket.accepted();

@@ -10,9 +10,10 @@ import io.jumpmq.broker.queue.stored.Stamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One message in one queue, for the queue's loop alone; others are told of it in {@link Delivery deliveries}.
+ * One message in one queue, for the queue's loop alone; other loops see it as {@link Delivery deliveries}.
  *
- * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason only.
+ * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason
+ * only.
  */
 public class QueueEntry {
     /** For {@link #expiresAtMillis}: never. */

@@ -114,7 +114,7 @@ public final class WriteBehindLog implements MessageLog {
         }
     }
 
-    /** To be told what {@link LogListener#durable} is told. */
+    /** Must be called with each {@link LogListener#durable} notification. */
     public void durable(long position) {
         if (untilDurable.isOut() && untilDurable.position <= position) {
             shared.written(untilDurable.stop(shared.now()));

@@ -3,10 +3,11 @@ package io.jumpmq.broker.queue.port;
 import java.util.Arrays;
 
 /**
- * The publisher confirms of one channel: which sequence numbers are settled, and which of those the client has been told.
+ * The publisher confirms of one channel: which sequence numbers are settled, and which of those were sent to the
+ * client.
  *
- * <p>Settled numbers are coalesced: the unbroken run from the oldest open number on as one
- * basic.ack(multiple), those beyond an open number one by one, so that a slow queue holds back nobody else's confirms.
+ * <p>Settled numbers are coalesced: the unbroken run from the oldest open number on as one basic.ack(multiple), those
+ * beyond an open number one by one, so that a slow queue delays no other queue's confirms.
  */
 public final class ConfirmWindow {
     /** How confirms leave: as basic.ack and basic.nack. */
@@ -27,7 +28,7 @@ public final class ConfirmWindow {
     private long oldest = 1;
     private long next = 1;
 
-    /** Settled, not told and beyond an open number, in the order of arrival. */
+    /** Settled, not yet sent and beyond an open number, in the order of arrival. */
     private long[] early = new long[8];
 
     private int earlyCount;
@@ -43,12 +44,12 @@ public final class ConfirmWindow {
         return next++;
     }
 
-    /** The oldest number that is open or has not been told; the next one if there is none. */
+    /** The oldest number that is open or whose confirm is unsent; the next one if there is none. */
     public long oldest() {
         return oldest;
     }
 
-    /** How many numbers are open or have not been told. */
+    /** How many numbers are open or have an unsent confirm. */
     public int size() {
         return (int) (next - oldest);
     }
@@ -68,7 +69,7 @@ public final class ConfirmWindow {
         }
     }
 
-    /** Tells the client all that was settled and is not told yet. */
+    /** Sends all confirms that are due. */
     public void flush(Output output) {
         flushInOrder(output);
         for (int i = 0; i < earlyCount; i++) {
@@ -84,9 +85,9 @@ public final class ConfirmWindow {
     }
 
     /**
-     * Tells the client what is settled up to the first open number.
+     * Sends the confirms up to the first open number.
      *
-     * @return how many beyond that are settled and not told
+     * @return how many later numbers are settled but unsent
      */
     public int flushInOrder(Output output) {
         long lastAcked = 0;
@@ -114,7 +115,7 @@ public final class ConfirmWindow {
         return kept;
     }
 
-    /** What was told before may lie between them: "multiple" means those that the client still waits for. */
+    /** The run may span confirms that were already sent: "multiple" covers only outstanding numbers. */
     private static void tellRun(long last, int count, Output output) {
         if (count > 0) {
             output.ack(last, count > 1);

@@ -4,12 +4,13 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.stored.LogListener;
 
 /**
- * A message as it was handed to somebody once: a value, which its queue does not change. Its queue knows it by position and
- * attempt, so that an answer to an attempt that was taken back means nothing to it.
+ * One delivery of a message, as an immutable value. Its queue knows it by position and attempt, so that an answer to an
+ * attempt that was taken back means nothing to it.
  *
  * @param position its place among all messages of its queue, in the order of publishing
  * @param attempt another one each time that the queue hands a message out and waits for an answer; 0: it does not wait
- * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers; or {@link #POSSIBLY_ACQUIRED}
+ * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers; or {@link
+ *     #POSSIBLY_ACQUIRED}
  * @param deliveryCount how often of these that was a failure
  * @param bucket its bucket in an elastic queue; else {@link #NO_BUCKET}
  */

@@ -10,7 +10,7 @@ import io.jumpmq.broker.queue.log.WriteBehindLog;
  * the publisher's loop; the queues answer from theirs.
  */
 public final class Publication {
-    /** Told on the publisher's loop when the last queue has answered. */
+    /** Called on the publisher's loop when the last queue has answered. */
     public interface Settlement {
         /** What became of it in all queues: the worst of their answers. */
         void settled(Publication publication, PublishOutcome outcome);
@@ -86,8 +86,8 @@ public final class Publication {
     }
 
     /**
-     * For how many confirms a client waited when it published this, its own among them. 0 if it asked for none, or nobody knows: then the
-     * message is {@linkplain WriteBehindLog written at once}.
+     * The client's outstanding confirms at this publish, including its own. 0 without confirms, or if the number is
+     * unknown; the message is then {@linkplain WriteBehindLog written at once}.
      */
     public int unconfirmed() {
         return unconfirmed;

@@ -18,7 +18,7 @@ public enum PublishOutcome {
 
     /** Its route has changed since it was sent, and the queue does not have it. Its fence sends it again. */
     STALE,
-    /** The link to a queue was lost before it answered: nobody can tell whether it has the message. */
+    /** The link to a queue was lost before it answered: the queue may or may not have the message. */
     UNKNOWN;
 
     /** How the message is counted if its publisher does not learn of this outcome; null: it was not dropped. */

@@ -14,13 +14,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue as everybody else knows it: connections, operators, other queues. Behind it may be a queue of this node, or bytes on
- * a wire to another node's: what goes in and comes out are values, and consumers and deliveries are known by their numbers.
+ * A queue's interface for connections, operators and other queues. Behind it may be a queue of this node, or bytes on a
+ * wire to another node's: what goes in and comes out are values, and consumers and deliveries are known by their
+ * numbers.
  *
- * <p>Each call names the loop that it comes from. There its answer is received, in a call of its own. What one loop asks takes
- * effect in the order asked; what a queue tells one loop arrives in the order told. Every question is answered: with
- * {@link QueueReply.Unreachable} when the queue cannot be reached, or could not be while the answer was awaited and nobody
- * can tell what it has done.
+ * <p>Each call names the loop that it comes from. There its answer is received, in a call of its own. What one loop
+ * asks takes effect in the order asked; a queue's replies to one loop arrive in order. Every question is answered: with
+ * {@link QueueReply.Unreachable} when the queue cannot be reached, or could not be while the answer was awaited and the
+ * outcome is unknown.
  */
 public interface QueuePort extends CreditSource {
     /** How much may be on its way to a subscriber's socket, in bytes of {@link Message#footprint}. */
@@ -97,11 +98,12 @@ public interface QueuePort extends CreditSource {
     }
 
     /**
-     * A channel closes: consumers leave and all that it has not settled is requeued, in one step. In two, other consumers
-     * would get what is ready before the older messages that come back. Deliveries that are still on their way to it have to be
-     * requeued when they arrive; the others wait for them.
+     * A channel closes: consumers leave and all that it has not settled is requeued, in one step. In two, other
+     * consumers would get what is ready before the older messages that come back. Deliveries that are still on their
+     * way to it have to be requeued when they arrive; the others wait for them.
      *
-     * @param closed told when that is done, and the queue is gone if it goes with its last consumer; or when nobody can tell. With how many came back
+     * @param closed receives the number of requeued messages after this and any auto-delete, or once the outcome is
+     *     unknown
      */
     void close(Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed);
 
@@ -120,10 +122,10 @@ public interface QueuePort extends CreditSource {
     /** Drops all that is ready, or died and is kept; answers how many that were. */
     void purge(Loop from, Receiver<QueueReply<Integer>> answer);
 
-    /** Somebody declared it again: it is in use. */
+    /** A client has redeclared the queue, which restarts {@code x-expires}. */
     void touch(Loop from);
 
-    /** Asks how it stands, once it has done what it was told before. */
+    /** Requests the queue's counts, after all earlier calls have taken effect. */
     void stat(Loop from, Receiver<QueueReply<QueueStat>> answer);
 
     /** As {@link #stat}, for operators: it does not wait for a queue that has no leader. */
@@ -154,7 +156,7 @@ public interface QueuePort extends CreditSource {
     /** How it stands. Any thread; the numbers are a moment old, and need not be of the same moment. */
     QueueFigures figures();
 
-    /** How far behind its home is what this node's publishers have sent; nothing where it runs here. Any thread; some seconds old. */
+    /** This node's publishes that wait for the leader; none for a local queue. Any thread; some seconds old. */
     default QueueLag lag() {
         return QueueLag.NONE;
     }

@@ -5,7 +5,7 @@ public sealed interface QueueReply<R> {
     /** It has answered. */
     record Answered<R>(R value) implements QueueReply<R> {}
 
-    /** It cannot be reached; what it has done of what was asked, nobody can tell. */
+    /** The queue is unreachable. The request may or may not have taken effect. */
     record Unreachable<R>() implements QueueReply<R> {}
 
     /** The request reached a node that does not lead the queue, and had no effect. */

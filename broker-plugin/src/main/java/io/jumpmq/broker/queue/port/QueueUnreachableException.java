@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.port;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** A queue cannot be reached: it is there, but its home does not answer. */
+/** A queue exists, but its leader does not answer. */
 public final class QueueUnreachableException extends AmqpException {
     private static final long serialVersionUID = 1L;
 

@@ -2,14 +2,14 @@ package io.jumpmq.broker.queue.port;
 
 import org.jspecify.annotations.Nullable;
 
-/** What is behind a consumer: told by its queue, on the loop that {@linkplain QueuePort#subscribe subscribed}. */
+/** Receives a consumer's events from its queue, on the loop that {@linkplain QueuePort#subscribe subscribed}. */
 public interface Subscriber {
     /** Why a queue serves a consumer no more. */
     enum Cancellation {
         QUEUE_DELETED,
         /** What was delivered is lost to its consumer: the queue delivers it again, to whom it can. */
         QUEUE_UNREACHABLE,
-        /** It has another home, where whoever subscribes again is served. What was delivered is to be settled soon. */
+        /** The queue has a new leader, so the consumer must subscribe again, and settle its deliveries soon. */
         QUEUE_MOVED
     }
 
@@ -22,7 +22,7 @@ public interface Subscriber {
     /** A message waits that only lacks credit. Said once for each time that credit was given. */
     void wantsCredit();
 
-    /** So much of the credit was not used when the queue was told to drain, and is gone. */
+    /** A drain has ended, and cancelled this much unused credit. */
     void creditReturned(int count);
 
     /** Deliveries behind this one need credit, or no longer do. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * what is there only.
  */
 public final class UnackedDeliveries<T> {
-    /** Is told what is taken out. */
+    /** Receives the removed deliveries. */
     public interface Taker<T> {
         void take(long tag, T delivery);
     }

@@ -7,7 +7,6 @@ package io.jumpmq.broker.queue.stats;
  * @param millis how long the oldest has waited
  */
 public record QueueLag(int messages, long bytes, long millis) {
-    /** Nobody waits. */
     public static final QueueLag NONE = new QueueLag(0, 0, 0);
 
     /** Both together. */

@@ -43,15 +43,15 @@ public interface LogListener {
     /**
      * An entry that the log cannot read any more.
      *
-     * @param died whether it was told to have died
+     * @param died whether the log records it as dead
      */
     record Unreadable(long position, int bodyBytes, boolean died) {}
 
     /**
-     * One of them.
+     * A stored entry.
      *
-     * @param deliveryCount how often it was told to have come back
-     * @param death why it died, if it was told to have died
+     * @param deliveryCount the number of recorded requeues
+     * @param death why it died, if the log records it as dead
      * @param persistent whether it survives a restart
      * @param annotated whether its header changed after it was enqueued
      * @param bucket 0 to 65,535 in an elastic queue, otherwise {@link #NO_BUCKET}; or {@link #STATE}
