@@ -25,6 +25,7 @@ final class Liveness {
     private final FailureDetector detector;
     private @Nullable ClusterQueues queues;
     private volatile boolean isDiskStalled;
+    private boolean hasDiskAlarm;
     private Set<NodeId> unresponsive = Set.of();
 
     /** The other end of the cut link for which the cluster has declared this node down. */
@@ -55,6 +56,14 @@ final class Liveness {
         return peers.isConnected(node) && !unresponsive.contains(node) && (queues == null || queues.reaches(node));
     }
 
+    /**
+     * Whether another node should lead the catalog instead of this one. The leader excludes the other end of its own
+     * cut link, and queues need that end's replicas while this node has a disk alarm.
+     */
+    boolean shouldYieldTo(NodeId other) {
+        return hasDiskAlarm && detector.hasLastingCut() && !detector.hasDiskAlarm(other);
+    }
+
     Fitness fitness() {
         Engine engine = log.engine();
         boolean isIsolated =
@@ -80,6 +89,7 @@ final class Liveness {
     }
 
     void sendHeartbeats(long spareDiskBytes) {
+        hasDiskAlarm = spareDiskBytes < 0;
         ClusterRecord cluster = log.catalog().cluster();
         Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes, followsLog(), log.leader());
         for (Incarnation other : others()) {

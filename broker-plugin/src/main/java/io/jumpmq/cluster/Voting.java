@@ -48,8 +48,9 @@ final class Voting {
             return;
         }
         boolean isRemoved = !members.contains(self);
-        Optional<NodeId> successor =
-                isRemoved || log.isDiskFull() || liveness.isDiskStalled() ? successor() : Optional.empty();
+        Optional<NodeId> successor = isRemoved || log.isDiskFull() || liveness.isDiskStalled()
+                ? successor()
+                : successor(liveness::shouldYieldTo);
         if (successor.isPresent()) {
             engine.transferTo(successor.get());
         } else if (!isRemoved) {
@@ -85,11 +86,16 @@ final class Voting {
 
     /** The healthy voter with the longest log; empty if there is none or this node does not lead. */
     Optional<NodeId> successor() {
+        return successor(voter -> true);
+    }
+
+    private Optional<NodeId> successor(Predicate<NodeId> qualifies) {
         return Optional.ofNullable(log.leading())
                 .flatMap(engine -> engine.voters().stream()
                         .filter(voter -> !voter.equals(self)
                                 && liveness.isReachable(voter)
                                 && status.alarm(voter).isEmpty())
+                        .filter(qualifies)
                         .max(Comparator.comparingLong(engine::matchIndex)));
     }
 

@@ -95,6 +95,29 @@ class CutLinkTest extends ReplicationScenario {
         oneEndOfACutLinkLeavesServiceAndTheOthersServeEveryQuorumQueue(nodes, ways);
     }
 
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"21, 1, 1, 3", "12 21, 1, 3, 3", "23 32, 2, 1, 1", "23 32, 3, 3, 1"})
+    void theEndWithAFullDiskLeavesService(String ways, int full, int queueLeader, int witness) throws IOException {
+        cluster.start(3, node -> {});
+        queue = cluster.declare(node(queueLeader), "q", Map.of("x-queue-type", "quorum"));
+        cut(ways);
+        cluster.run(8_000);
+
+        faults.fillDisk(node(full));
+        QueueClient publisher = cluster.connect(node(witness), queue);
+        for (int i = 0; i < 8; i++) {
+            publisher.publish(50_000, true);
+            cluster.run(60);
+        }
+        cluster.run(10_000);
+
+        assertThat(publisher.confirmed).hasSize(8);
+        assertThat(serving()).hasSize(2).doesNotContain(node(full));
+        faults.healDisk(node(full));
+        expectServing(serving(), 3_000);
+    }
+
     @Test
     void aNodeThatStartsBehindACutLinkLeavesService() throws IOException {
         start(3);

@@ -220,6 +220,7 @@ final class ReplicaFaults {
         badDisks.add(node);
         node.broker().paceDisk(true);
         node.disks().fillMessageDisk(true);
+        node.clusterNode().controller().measureDisk(() -> -1);
     }
 
     void healDisk(ClusteredNode node) {
@@ -231,6 +232,7 @@ final class ReplicaFaults {
             node.broker().pause(node.broker().broker().commands().loop(), node.isPaused());
             node.broker().paceDisk(false);
             node.disks().fillMessageDisk(false);
+            node.clusterNode().controller().measureDisk(() -> Long.MAX_VALUE);
         }
     }
 

@@ -143,6 +143,11 @@ public final class FailureDetector {
         return behindCut(SUSPECTED_CUT_MILLIS).findFirst();
     }
 
+    /** Whether this node is one end of a lasting cut. */
+    public boolean hasLastingCut() {
+        return behindCut(LASTING_CUT_MILLIS).findAny().isPresent();
+    }
+
     private Stream<NodeId> behindCut(long millis) {
         return peers.values().stream()
                 .filter(peer -> hasLasted(cutTo(peer), millis))
@@ -172,6 +177,11 @@ public final class FailureDetector {
         return peer(node).map(Peer::last).orElse(Heartbeat.NONE).spareDiskBytes();
     }
 
+    /** As of a node's last heartbeat; false without one. */
+    public boolean hasDiskAlarm(NodeId node) {
+        return spareDiskBytes(node) < 0;
+    }
+
     /** The agreed availability, corrected by what this node knows. A node that it has no evidence about stays as it is. */
     NodeAvailability correct(NodeAvailability agreed) {
         List<NodeId> down = new ArrayList<>();
@@ -188,13 +198,15 @@ public final class FailureDetector {
 
     /**
      * As {@link #correct}, with one end of each lasting cut down too, so that all nodes that are up reach each other.
-     * An end that is down stays down until its cut has healed.
+     * An end with a disk alarm is chosen first, since it cannot help to confirm. Otherwise, an end that is down stays
+     * down until its cut has healed.
      */
     NodeAvailability resolveCuts(NodeAvailability agreed) {
         NodeAvailability seen = correct(agreed);
         List<NodeId> down = new ArrayList<>(seen.down());
-        Comparator<NodeId> dispensability = Comparator.comparing(agreed.down()::contains);
+        Comparator<NodeId> dispensability = Comparator.comparing(this::hasDiskAlarm);
         dispensability = dispensability
+                .thenComparing(agreed.down()::contains)
                 .thenComparingLong(node -> seen.cuts().stream()
                         .flatMap(FailureDetector::ends)
                         .filter(node::equals)
