@@ -57,11 +57,7 @@ public final class ElasticUpgrade {
     /** A node that was alone so far may have elastic queues although its cluster's catalog version is still low. */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesThem)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "node '" + command.member().name() + "' runs version "
-                            + command.member().version()
-                            + ", which does not support this cluster's elastic queues: upgrade the node");
+            throw AdmissionRefusal.unsupported(command, "elastic queues");
         }
     }
 

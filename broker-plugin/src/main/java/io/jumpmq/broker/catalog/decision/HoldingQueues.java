@@ -99,11 +99,7 @@ final class HoldingQueues {
                 && catalog.vhosts().stream()
                         .flatMap(vhost -> vhost.queues().stream())
                         .anyMatch(QueueRecord::isHolding)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "node '" + command.member().name() + "' runs version "
-                            + command.member().version()
-                            + ", which does not support this cluster's delayed exchanges: upgrade the node");
+            throw AdmissionRefusal.unsupported(command, "delayed exchanges");
         }
     }
 }

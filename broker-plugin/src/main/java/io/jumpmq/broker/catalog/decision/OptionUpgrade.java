@@ -51,11 +51,7 @@ public final class OptionUpgrade {
     /** A node that was alone so far may use the options although its cluster's catalog version is still low. */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(OptionUpgrade::isUnreadable)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "node '" + command.member().name() + "' runs version "
-                            + command.member().version()
-                            + ", which does not support this cluster's policies or queue arguments: upgrade the node");
+            throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
     }
 

@@ -46,9 +46,7 @@ public final class OrderingRules {
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ORDERED_RINGS
                 && catalog.vhosts().stream().anyMatch(OrderingRules::usesOrdering)) {
-            throw refused("node '" + command.member().name() + "' runs version "
-                    + command.member().version()
-                    + ", which does not support this cluster's ordered rings: upgrade the node");
+            throw AdmissionRefusal.unsupported(command, "ordered rings");
         }
     }
 
