@@ -72,7 +72,7 @@
       <id>bench</id>
       <properties>
         <!-- JMH generates code with an annotation processor, so the default -proc:none would leave no benchmark to run. -->
-        <maven.compiler.proc />
+        <maven.compiler.proc>full</maven.compiler.proc>
         <skipTests>true</skipTests>
         <jmh.arguments>.*</jmh.arguments>
       </properties>
@@ -156,7 +156,7 @@
       <properties>
         <!-- What jcstress generates is full of warnings. -->
         <warnings>-g</warnings>
-        <maven.compiler.proc />
+        <maven.compiler.proc>full</maven.compiler.proc>
         <skipTests>true</skipTests>
         <jcstress.arguments>-m quick -v</jcstress.arguments>
       </properties>
