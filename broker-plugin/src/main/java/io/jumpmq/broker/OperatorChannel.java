@@ -30,21 +30,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * A channel without a connection: what operators publish and fetch by hand. Its home is the catalog's loop; any thread
+ * A channel without a connection: what operators publish and fetch by hand. It runs on the catalog's loop; any thread
  * may call.
  */
 public final class OperatorChannel {
     private static final String NAME = "management";
 
     private final Broker broker;
-    private final Loop home;
+    private final Loop ownerLoop;
     private final ChannelCounters counters;
 
     /** The channel of a broker. */
     public OperatorChannel(Broker broker) {
         this.broker = broker;
-        this.home = broker.loops().get(0);
-        this.counters = ChannelCounters.ofChannel(broker.counters().channels(home));
+        this.ownerLoop = broker.loops().get(0);
+        this.counters = ChannelCounters.ofChannel(broker.counters().channels(ownerLoop));
     }
 
     /**
@@ -81,7 +81,7 @@ public final class OperatorChannel {
             String user,
             Function<QueuePort[], String> alarms) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
-        onHome(done, () -> {
+        onOwnerLoop(done, () -> {
             Publisher publisher = publisher(vhost);
             QueuePort[] queues = publisher.route(exchange, message);
             String alarm = alarms.apply(queues);
@@ -90,7 +90,7 @@ public final class OperatorChannel {
             }
             if (queues.length == 0 && ReplyAddresses.isReply(exchange, message)) {
                 counters.published(false, message.bodyBytes());
-                broker.replies().deliver(home, message, reached -> {
+                broker.replies().deliver(ownerLoop, message, reached -> {
                     ReplyAddresses.count(counters, exchange, reached, false);
                     done.complete(reached);
                 });
@@ -110,7 +110,7 @@ public final class OperatorChannel {
     }
 
     private Publisher publisher(VirtualHost vhost) {
-        return broker.routers().publisher(broker, vhost, home, () -> null);
+        return broker.routers().publisher(broker, vhost, ownerLoop, () -> null);
     }
 
     /** Publishes a message. Either its settlement is called, or {@code unroutable}. */
@@ -144,7 +144,7 @@ public final class OperatorChannel {
      */
     public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
         CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
-        onHome(done, () -> move(new Source(queue), publisher(move.vhost()), move, 0, done));
+        onOwnerLoop(done, () -> move(new Source(queue), publisher(move.vhost()), move, 0, done));
         return done;
     }
 
@@ -181,7 +181,7 @@ public final class OperatorChannel {
                         unroutable,
                         (settled, outcome) -> {
                             if (outcome == PublishOutcome.ACCEPTED) {
-                                queue.port.settle(home, Settlement.ACK, delivery);
+                                queue.port.settle(ownerLoop, Settlement.ACK, delivery);
                                 move(queue, publisher, move, moved + 1, done);
                             } else {
                                 putBack(queue, delivery, new Move.Outcome(moved, whyNot(outcome)), done);
@@ -200,13 +200,13 @@ public final class OperatorChannel {
     }
 
     private void putBack(Source queue, Delivery delivery, Move.Outcome outcome, CompletableFuture<Move.Outcome> done) {
-        queue.port.settle(home, Settlement.RELEASE, delivery);
+        queue.port.settle(ownerLoop, Settlement.RELEASE, delivery);
         end(queue, outcome, done);
     }
 
     /** Completes once a queue has done what it was told. */
     private <R> void end(Source queue, R result, CompletableFuture<R> done) {
-        queue.port.stat(home, stat -> done.complete(result));
+        queue.port.stat(ownerLoop, stat -> done.complete(result));
     }
 
     /** A queue where it is when the first message is fetched: there all of them are settled. */
@@ -227,7 +227,7 @@ public final class OperatorChannel {
 
     /** Fetches a message, or lets the caller know that the queue cannot be reached. */
     private void fetch(Source queue, CompletableFuture<?> done, Fetch then) {
-        queue.port.get(home, false, reply -> {
+        queue.port.get(ownerLoop, false, reply -> {
             if (reply instanceof Answered<Fetched> answered) {
                 try {
                     then.received(answered.value());
@@ -241,7 +241,7 @@ public final class OperatorChannel {
     }
 
     private Firehose firehose(VirtualHost vhost, String user) {
-        return new Firehose(broker, home, vhost, NAME, 1, user);
+        return new Firehose(broker, ownerLoop, vhost, NAME, 1, user);
     }
 
     /** Fetches up to {@code count} messages for a user, which are known to be few and small, and settles them. */
@@ -254,7 +254,7 @@ public final class OperatorChannel {
     /** Fetches up to {@code count} messages for a user, and no more once they take {@code maxBytes}. They are to be settled. */
     public CompletableFuture<Held> hold(VirtualHost vhost, QueueRecord queue, int count, long maxBytes, String user) {
         CompletableFuture<Held> done = new CompletableFuture<>();
-        onHome(done, () -> new Held(new Source(queue), firehose(vhost, user)).fetchMore(count, maxBytes, done));
+        onOwnerLoop(done, () -> new Held(new Source(queue), firehose(vhost, user)).fetchMore(count, maxBytes, done));
         return done;
     }
 
@@ -298,8 +298,8 @@ public final class OperatorChannel {
         /** Settles all of them. Completed when the queue has. */
         public CompletableFuture<?> settle(Settlement how) {
             CompletableFuture<Settlement> done = new CompletableFuture<>();
-            onHome(done, () -> {
-                queue.port.settle(home, how, deliveries);
+            onOwnerLoop(done, () -> {
+                queue.port.settle(ownerLoop, how, deliveries);
                 for (Got got : messages) {
                     counters.got(queue.isQuorum(), how == Settlement.ACK, got.redelivered);
                     if (firehose.vhost().isTraced()) {
@@ -315,9 +315,9 @@ public final class OperatorChannel {
     /** Drops all messages of a queue: {@link QueuePort#purge}. Completed with how many they were. */
     public CompletableFuture<Integer> purge(QueueRecord queue) {
         CompletableFuture<Integer> done = new CompletableFuture<>();
-        onHome(
+        onOwnerLoop(
                 done,
-                () -> queue.port().purge(home, reply -> {
+                () -> queue.port().purge(ownerLoop, reply -> {
                     if (reply instanceof Answered<Integer> answered) {
                         done.complete(answered.value());
                     } else {
@@ -330,7 +330,7 @@ public final class OperatorChannel {
     /** Deletes a queue: {@link QueueDeleter}. Completed with how many messages were ready in it. */
     public CompletableFuture<Integer> delete(QueueRecord queue, DeleteRequest request) {
         CompletableFuture<QueueDeleter.Reply> done = new CompletableFuture<>();
-        onHome(done, () -> QueueDeleter.delete(broker, home, queue, request, done::complete));
+        onOwnerLoop(done, () -> QueueDeleter.delete(broker, ownerLoop, queue, request, done::complete));
         return done.thenApply(QueueDeleter.Reply::orThrow);
     }
 
@@ -342,7 +342,7 @@ public final class OperatorChannel {
             done.complete(stats);
             return done;
         }
-        onHome(done, () -> {
+        onOwnerLoop(done, () -> {
             int[] open = {queues.size()};
             for (QueueRecord queue : queues) {
                 Receiver<QueueReply<QueueStat>> answer = reply -> {
@@ -353,14 +353,14 @@ public final class OperatorChannel {
                         done.complete(stats);
                     }
                 };
-                queue.port().stat(home, answer);
+                queue.port().stat(ownerLoop, answer);
             }
         });
         return done;
     }
 
-    private <R> void onHome(CompletableFuture<R> done, Runnable action) {
-        home.submit(
+    private <R> void onOwnerLoop(CompletableFuture<R> done, Runnable action) {
+        ownerLoop.submit(
                 (Runnable task) -> {
                     try {
                         task.run();

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq cluster move}: gives a queue another home, and shows how its messages go there. */
+/** {@code jumpmq cluster move}: gives a queue another leader, and shows the progress. */
 @Command(
         name = "move",
         description = {

@@ -441,9 +441,9 @@ final class ClusterStory extends Story {
                 }
             });
             for (QueueRecord queue : vhost(catalog).queues()) {
-                assertThat(queue.home()
-                                        .endedBefore(Objects.requireNonNull(
-                                                catalog.incarnation(queue.home().node())))
+                assertThat(queue.leaderNode()
+                                        .endedBefore(Objects.requireNonNull(catalog.incarnation(
+                                                queue.leaderNode().node())))
                                 && !queue.isRecoverable())
                         .as("%s outlives its connection", queue)
                         .isFalse();

@@ -57,7 +57,7 @@ class DelayedMessagesTest {
     void confirmedMessagesSurviveTheLossOfTheirLeader() {
         bind(other, "q", QUORUM);
         publish(third, 40, 30_000);
-        assertThat(holding(other).home().node()).isEqualTo(leader.id());
+        assertThat(holding(other).leaderNode().node()).isEqualTo(leader.id());
 
         leader.crash();
 
@@ -144,7 +144,7 @@ class DelayedMessagesTest {
         other.owes(other.broker().broker().commands().administer(List.of(new Command.DrainNode(leader.id(), true))));
 
         assertThat(consume(other, "q")).isEqualTo(inDueOrder());
-        assertThat(holding(other).home().node()).isNotEqualTo(leader.id());
+        assertThat(holding(other).leaderNode().node()).isNotEqualTo(leader.id());
     }
 
     @Test

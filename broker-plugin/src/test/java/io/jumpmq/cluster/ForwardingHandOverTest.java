@@ -78,7 +78,7 @@ class ForwardingHandOverTest {
         setFull("^c$");
         for (ClusteredNode next : List.of(second, third)) {
             run(new Command.TransferLead("/", source, next.id()));
-            assertThat(queue(first, source).home().node()).isEqualTo(next.id());
+            assertThat(queue(first, source).leaderNode().node()).isEqualTo(next.id());
         }
         setFull("none");
 
@@ -130,7 +130,7 @@ class ForwardingHandOverTest {
     private void expectEachOnce(String source, ClusteredNode leader) {
         cluster.run(3_000);
         QueueRecord queue = queue(leader, source);
-        assertThat(queue.home().node()).isEqualTo(leader.id());
+        assertThat(queue.leaderNode().node()).isEqualTo(leader.id());
         assertThat(queue.port().figures().ready() + queue.port().figures().dead())
                 .isZero();
         for (String name : List.of("a", "b", "c")) {

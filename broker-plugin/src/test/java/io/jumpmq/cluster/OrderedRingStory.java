@@ -115,9 +115,9 @@ final class OrderedRingStory extends Story {
 
     private void countNewLeaders(ClusteredNode node) {
         for (QueueRecord queue : node.broker().vhost().queues()) {
-            NodeId before = leaders.put(queue.name(), queue.home().node());
+            NodeId before = leaders.put(queue.name(), queue.leaderNode().node());
             if (before != null
-                    && !before.equals(queue.home().node())
+                    && !before.equals(queue.leaderNode().node())
                     && !node.broker().vhost().drains().awaitedBy(queue.id()).isEmpty()) {
                 counts.add("new leaders behind a gate");
             }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param expectedSize how many nodes a dynamic discovery must list before this node founds a cluster; empty: unknown
  * @param pausesInMinority whether clients are turned away while too few nodes are reached
  * @param awaitsAll whether changes are answered when all live nodes have made them, unless somebody wants it otherwise
- * @param spreadsQueues whether new queues are at home where the fewest are, unless somebody wants it otherwise
+ * @param spreadsQueues whether by default a new queue goes to the node that leads the fewest
  */
 public record ClusterSettings(
         InetSocketAddress listen,

@@ -122,7 +122,7 @@ public final class Catalog {
 
     /** How many queues a node leads. */
     public int queuesAt(NodeId node) {
-        return replicas.homesOn(node);
+        return replicas.leadersOn(node);
     }
 
     /** The queues whose replicas need attention. On the catalog's loop. */

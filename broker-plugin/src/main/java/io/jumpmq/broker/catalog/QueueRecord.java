@@ -205,7 +205,7 @@ public final class QueueRecord implements Destination {
     }
 
     /** The node that has its messages, and the incarnation of it in which the queue came there. */
-    public Incarnation home() {
+    public Incarnation leaderNode() {
         return site().node();
     }
 

@@ -26,7 +26,7 @@ public final class ReplicaIndex {
             .thenComparing(BY_ID);
 
     private static final class OnNode {
-        int homes;
+        int leaderCounts;
         int replicas;
         final Set<QueueRecord> temporary = new TreeSet<>(BY_ID);
         final Set<QueueRecord> outOfSync = new TreeSet<>(BY_ID);
@@ -49,8 +49,8 @@ public final class ReplicaIndex {
     }
 
     private void count(QueueRecord queue, int step) {
-        OnNode home = on(queue.home().node());
-        home.homes += step;
+        OnNode home = on(queue.leaderNode().node());
+        home.leaderCounts += step;
         oldMoves += queue.move() == null ? 0 : step;
         if (queue.isTemporary()) {
             update(home.temporary, queue, step);
@@ -87,8 +87,8 @@ public final class ReplicaIndex {
     }
 
     /** How many queues a node leads. */
-    int homesOn(NodeId node) {
-        return on(node).homes;
+    int leadersOn(NodeId node) {
+        return on(node).leaderCounts;
     }
 
     /** The {@linkplain QueueRecord#isTemporary temporary queues} that a node leads. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A consumer of a local queue. What its queue says on its own loop is sent to the subscriber's. */
 final class LocalConsumer implements ConsumerEndpoint {
-    private final Loop home;
+    private final Loop ownerLoop;
     private final Loop loop;
     private final QueueConsumer consumer;
     private final @Nullable DeliveryHolder holder;
@@ -25,13 +25,13 @@ final class LocalConsumer implements ConsumerEndpoint {
     private final Receiver<Boolean> requirements;
     private final Receiver<Subscriber.Cancellation> cancellations;
 
-    LocalConsumer(Loop home, Loop loop, Subscription terms, Subscriber subscriber) {
-        this(home, loop, subscriber, endpoint -> new QueueConsumer(endpoint, terms));
+    LocalConsumer(Loop ownerLoop, Loop loop, Subscription terms, Subscriber subscriber) {
+        this(ownerLoop, loop, subscriber, endpoint -> new QueueConsumer(endpoint, terms));
     }
 
     private LocalConsumer(
-            Loop home, Loop loop, Subscriber subscriber, Function<ConsumerEndpoint, QueueConsumer> consumer) {
-        this.home = home;
+            Loop ownerLoop, Loop loop, Subscriber subscriber, Function<ConsumerEndpoint, QueueConsumer> consumer) {
+        this.ownerLoop = ownerLoop;
         this.loop = loop;
         this.holder = subscriber.holder();
         this.consumer = consumer.apply(this);
@@ -45,7 +45,7 @@ final class LocalConsumer implements ConsumerEndpoint {
 
     /** The same consumer, with another subscriber. */
     LocalConsumer successor(Loop newLoop, Subscriber subscriber) {
-        return new LocalConsumer(home, newLoop, subscriber, endpoint -> consumer);
+        return new LocalConsumer(ownerLoop, newLoop, subscriber, endpoint -> consumer);
     }
 
     QueueConsumer consumer() {
@@ -53,15 +53,15 @@ final class LocalConsumer implements ConsumerEndpoint {
     }
 
     void subscribed(ConsumeOutcome outcome) {
-        home.send(loop, outcomes, outcome);
+        ownerLoop.send(loop, outcomes, outcome);
     }
 
     void moved() {
-        home.send(loop, cancellations, Subscriber.Cancellation.QUEUE_MOVED);
+        ownerLoop.send(loop, cancellations, Subscriber.Cancellation.QUEUE_MOVED);
     }
 
     void creditRequired(boolean required) {
-        home.send(loop, requirements, required);
+        ownerLoop.send(loop, requirements, required);
     }
 
     @Override
@@ -71,21 +71,21 @@ final class LocalConsumer implements ConsumerEndpoint {
 
     @Override
     public void deliver(QueueConsumer to, Delivery delivery) {
-        home.send(loop, deliveries, delivery);
+        ownerLoop.send(loop, deliveries, delivery);
     }
 
     @Override
     public void cancelled(QueueConsumer whose) {
-        home.send(loop, cancellations, Subscriber.Cancellation.QUEUE_DELETED);
+        ownerLoop.send(loop, cancellations, Subscriber.Cancellation.QUEUE_DELETED);
     }
 
     @Override
     public void wantsCredit(QueueConsumer who) {
-        home.send(loop, creditWanted, this);
+        ownerLoop.send(loop, creditWanted, this);
     }
 
     @Override
     public void creditReturned(QueueConsumer whose, int count) {
-        home.send(loop, returns, count);
+        ownerLoop.send(loop, returns, count);
     }
 }

@@ -17,7 +17,7 @@ public interface MessageStore {
     /** Keeps nothing. */
     MessageStore VOLATILE = new MessageStore() {
         @Override
-        public ReplicaLog open(long queue, Loop home, LogListener listener) {
+        public ReplicaLog open(long queue, Loop ownerLoop, LogListener listener) {
             return VolatileLog.INSTANCE;
         }
 
@@ -96,9 +96,9 @@ public interface MessageStore {
      * The log of one queue. On the queue's loop, or before the loops run.
      *
      * @param queue its id
-     * @param home its loop
+     * @param ownerLoop its loop
      */
-    ReplicaLog open(long queue, Loop home, LogListener listener);
+    ReplicaLog open(long queue, Loop ownerLoop, LogListener listener);
 
     /**
      * What was found of a queue when the store was opened; empty once the queue has been deleted. Reads the messages whose

@@ -14,12 +14,12 @@ final class PendingGets {
     record Get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {}
 
     private final MessageQueue queue;
-    private final Loop home;
+    private final Loop ownerLoop;
     private final Deque<Get> waiting = new ArrayDeque<>(0);
 
-    PendingGets(MessageQueue queue, Loop home) {
+    PendingGets(MessageQueue queue, Loop ownerLoop) {
         this.queue = queue;
-        this.home = home;
+        this.ownerLoop = ownerLoop;
     }
 
     void add(Get get) {
@@ -32,8 +32,8 @@ final class PendingGets {
      */
     void answer() {
         for (Get get = waiting.peek(); get != null; get = waiting.peek()) {
-            if (!queue.awaitsLoad(!get.noAck, home.nowMillis())) {
-                Delivery delivery = queue.get(get.noAck, home.nowMillis());
+            if (!queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
+                Delivery delivery = queue.get(get.noAck, ownerLoop.nowMillis());
                 reply(new Fetched(delivery, queue.ready()));
             } else if (!queue.isLoading() && queue.unacknowledged() > 0) {
                 reply(Fetched.OUT_OF_MEMORY);
@@ -45,12 +45,12 @@ final class PendingGets {
 
     /** The queue has resigned. */
     void turnAway() {
-        waiting.forEach(get -> home.send(get.from, get.answer, new QueueReply.NotLeader<>()));
+        waiting.forEach(get -> ownerLoop.send(get.from, get.answer, new QueueReply.NotLeader<>()));
         waiting.clear();
     }
 
     private void reply(Fetched fetched) {
         Get get = waiting.remove();
-        home.send(get.from, get.answer, new QueueReply.Answered<>(fetched));
+        ownerLoop.send(get.from, get.answer, new QueueReply.Answered<>(fetched));
     }
 }

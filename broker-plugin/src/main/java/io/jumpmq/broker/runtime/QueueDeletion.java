@@ -45,7 +45,7 @@ final class QueueDeletion {
 
     private final QueueContext context;
     private final QueueRecord queue;
-    private final Loop home;
+    private final Loop ownerLoop;
     private final QueueMailbox mailbox;
     private final MessageQueue core;
 
@@ -57,10 +57,10 @@ final class QueueDeletion {
     /** Set while the last consumer of an auto-delete queue leaves. */
     private boolean hasLostLastConsumer;
 
-    QueueDeletion(QueueContext context, QueueRecord queue, Loop home, QueueMailbox mailbox, MessageQueue core) {
+    QueueDeletion(QueueContext context, QueueRecord queue, Loop ownerLoop, QueueMailbox mailbox, MessageQueue core) {
         this.context = context;
         this.queue = queue;
-        this.home = home;
+        this.ownerLoop = ownerLoop;
         this.mailbox = mailbox;
         this.core = core;
     }
@@ -143,7 +143,7 @@ final class QueueDeletion {
 
     private void deleteUnusedLater(UnusedReason reason, long delayMillis) {
         int disuse = disuses;
-        home.schedule(() -> mailbox.run(() -> deleteIfStillUnused(reason, disuse)), delayMillis);
+        ownerLoop.schedule(() -> mailbox.run(() -> deleteIfStillUnused(reason, disuse)), delayMillis);
     }
 
     private void deleteIfStillUnused(UnusedReason reason, int disuse) {
@@ -173,7 +173,7 @@ final class QueueDeletion {
     /** A refusal means that the epoch has ended, so the first proposal cannot be applied any more either. */
     private void retryWhileInDoubt(Command deletion, String user) {
         if (state == State.IN_DOUBT) {
-            home.schedule(
+            ownerLoop.schedule(
                     () -> submit(deletion, user, outcome -> {
                         if (state == State.IN_DOUBT && outcome instanceof Outcome.Refused) {
                             state = State.OPEN;
@@ -195,7 +195,7 @@ final class QueueDeletion {
     }
 
     private void submit(Command deletion, String user, Receiver<Outcome> then) {
-        context.commands().submit(home, deletion, user, !user.isEmpty(), then);
+        context.commands().submit(ownerLoop, deletion, user, !user.isEmpty(), then);
     }
 
     private boolean isApplied(Outcome outcome) {

@@ -66,7 +66,7 @@ public interface QueuePlacement {
     }
 
     /** How it stands with what is published here to queues of another node. Any thread. */
-    default LinkFigures link(NodeId home) {
+    default LinkFigures link(NodeId leaderNode) {
         return LinkFigures.NONE;
     }
 

@@ -169,7 +169,7 @@ public final class ClusterQueues implements QueuePlacement {
 
     /** Only the new leader's incarnation logs the change, so replaying the catalog at a start logs nothing. */
     private void logTakeOver(QueueRecord queue, NodeId previous) {
-        if (queue.home().equals(self)) {
+        if (queue.leaderNode().equals(self)) {
             LOG.info(
                     "The leader of {} changed from node '{}' to node '{}'",
                     queue,

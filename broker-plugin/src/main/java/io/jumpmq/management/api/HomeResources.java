@@ -39,7 +39,7 @@ final class HomeResources {
         if (!to.isReachable()) {
             throw HttpError.badRequest(unreachable(to));
         } else if (!node.broker().catalog().cluster().replicates()
-                && !to.member().id().equals(queue.home().node())) {
+                && !to.member().id().equals(queue.leaderNode().node())) {
             throw HttpError.badRequest(
                     queue + " cannot move until all nodes of the cluster run this version or a later one:"
                             + " finish the upgrade first");

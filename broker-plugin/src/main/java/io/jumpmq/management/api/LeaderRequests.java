@@ -50,7 +50,7 @@ final class LeaderRequests {
             if (node.broker().queues().runs(queue)) {
                 return handler.apply(call, queue);
             }
-            return gathering.forward(name, queue.home().node(), call).orElseThrow(() -> unreachable(queue));
+            return gathering.forward(name, queue.leaderNode().node(), call).orElseThrow(() -> unreachable(queue));
         };
     }
 

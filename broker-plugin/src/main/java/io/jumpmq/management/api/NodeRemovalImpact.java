@@ -64,7 +64,8 @@ record NodeRemovalImpact(NodeId home) {
     private boolean losesMessages(QueueRecord queue) {
         QueueMove move = queue.move();
         if (move != null) {
-            return queue.home().node().equals(home) || move.from().node().node().equals(home);
+            return queue.leaderNode().node().equals(home)
+                    || move.from().node().node().equals(home);
         }
         return !has(queue) && ReplicaHealth.replicas(queue).inSync().equals(List.of(home));
     }

@@ -51,7 +51,8 @@ final class QueueDocuments {
         queues.stream()
                 .filter(queue -> !node.broker().queues().runs(queue))
                 .collect(Collectors.groupingBy(
-                        queue -> queue.home().node(), Collectors.mapping(QueueDocuments::name, Collectors.toList())))
+                        queue -> queue.leaderNode().node(),
+                        Collectors.mapping(QueueDocuments::name, Collectors.toList())))
                 .forEach((home, names) -> questions.put(home, call.with(Json.write(Map.of(DOCUMENTS, names)))));
         Map<List<?>, Map<String, @Nullable Object>> told = new HashMap<>();
         gathering

@@ -18,7 +18,7 @@ public final class ReplicationLog implements BrokerListener {
     private long minuteEndNanos = System.nanoTime();
     private int logged;
 
-    /** For the queues whose home is this node. */
+    /** For the queues that this node leads. */
     public ReplicationLog(Node node) {
         this.node = node;
     }
@@ -34,7 +34,7 @@ public final class ReplicationLog implements BrokerListener {
 
     @Override
     public void queueDeclared(QueueRecord queue) {
-        if (queue.home().node().equals(node.cluster().self())) {
+        if (queue.leaderNode().node().equals(node.cluster().self())) {
             int nodes = Math.max(1, node.broker().catalog().cluster().size());
             MissingReplicas.of(queue.arguments(), nodes).ifPresent(warning -> log(queue, warning));
         }

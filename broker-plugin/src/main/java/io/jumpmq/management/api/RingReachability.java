@@ -55,7 +55,7 @@ public final class RingReachability {
         map.put(
                 "node",
                 member.destination() instanceof QueueRecord queue
-                        ? health.name(queue.home().node())
+                        ? health.name(queue.leaderNode().node())
                         : null);
         map.put("state", state(member.destination()));
         return map;

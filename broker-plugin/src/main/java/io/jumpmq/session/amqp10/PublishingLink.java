@@ -47,7 +47,7 @@ final class PublishingLink implements LinkMachine {
 
     private static final ErrorCondition FULL =
             new ErrorCondition(AmqpError.RESOURCE_LIMIT_EXCEEDED, "a target queue is full and rejects new messages");
-    private static final ErrorCondition HOME_LOST = new ErrorCondition(
+    private static final ErrorCondition LEADER_LOST = new ErrorCondition(
             AmqpError.INTERNAL_ERROR,
             "a target queue's node became unreachable before it confirmed: send the message again, which may "
                     + "duplicate it");
@@ -386,7 +386,7 @@ final class PublishingLink implements LinkMachine {
         switch (outcome) {
             case ACCEPTED -> settle(delivery, Accepted.getInstance());
             case REFUSED -> reject(delivery, FULL);
-            case UNKNOWN -> reject(delivery, HOME_LOST);
+            case UNKNOWN -> reject(delivery, LEADER_LOST);
             case UNROUTABLE, UNREACHABLE, DELETED, STALE -> settle(delivery, Released.getInstance());
         }
         topUp();

@@ -57,7 +57,9 @@ final class StoreMigration {
         if (queue.move() != null) {
             changes.add("The move of queue " + name + " is finished when both of its nodes run.");
         }
-        if (queue.settings().quorum() && self != null && queue.home().node().equals(self.node())) {
+        if (queue.settings().quorum()
+                && self != null
+                && queue.leaderNode().node().equals(self.node())) {
             changes.add(String.format(
                     Locale.ROOT,
                     "Quorum queue %s (%,d bytes) is copied to other nodes once all nodes are upgraded.",

@@ -132,14 +132,14 @@ public final class DiskMessageStore implements MessageStore {
     }
 
     @Override
-    public ReplicaLog open(long queue, Loop home, LogListener listener) {
-        QueueLog log = new QueueLog(queue, listener, batcher(home), reader);
+    public ReplicaLog open(long queue, Loop ownerLoop, LogListener listener) {
+        QueueLog log = new QueueLog(queue, listener, batcher(ownerLoop), reader);
         queues.open(log);
         return log;
     }
 
-    private WriteBatcher batcher(Loop home) {
-        return batchers.computeIfAbsent(home, loop -> new WriteBatcher(loop, this::handOver));
+    private WriteBatcher batcher(Loop ownerLoop) {
+        return batchers.computeIfAbsent(ownerLoop, loop -> new WriteBatcher(loop, this::handOver));
     }
 
     @Override

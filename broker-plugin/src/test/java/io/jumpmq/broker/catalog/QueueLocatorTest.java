@@ -46,7 +46,7 @@ class QueueLocatorTest {
         String name = "q" + ++queues;
         catalog.run(new Command.DeclareQueue(
                 V, name, true, exclusive, false, FieldTable.of(arguments), new ConnectionId(node(1), 1)));
-        return catalog.vhost().requireQueue(name).home();
+        return catalog.vhost().requireQueue(name).leaderNode();
     }
 
     private List<Incarnation> homesOf(int count, Map<String, ?> arguments) {
@@ -91,7 +91,8 @@ class QueueLocatorTest {
             catalog.run(new Command.DeclareQueue(
                             V, "q" + locator, true, false, false, arguments, new ConnectionId(node(1), 1))
                     .spread());
-            assertThat(catalog.vhost().requireQueue("q" + locator).home()).isEqualTo(node(locator.isEmpty() ? 2 : 1));
+            assertThat(catalog.vhost().requireQueue("q" + locator).leaderNode())
+                    .isEqualTo(node(locator.isEmpty() ? 2 : 1));
         }
     }
 

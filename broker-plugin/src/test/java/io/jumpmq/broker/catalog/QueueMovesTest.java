@@ -63,7 +63,7 @@ class QueueMovesTest {
         long id = queue().id();
         move("q", 2);
         QueueSite before = new QueueSite(node(1), id);
-        assertThat(queue().home()).isEqualTo(node(2));
+        assertThat(queue().leaderNode()).isEqualTo(node(2));
         assertThat(queue().id()).isEqualTo(id);
         assertThat(queue().move()).isEqualTo(new QueueMove(before, false, List.of()));
         step(Step.END, 1);
@@ -126,7 +126,7 @@ class QueueMovesTest {
     void aQueueIsAtHomeWithWhatCameWhenTheRestIsForgotten() {
         move("q", 2);
         catalog.run(new Command.ForgetMember(node(1).node()));
-        assertThat(queue().home()).isEqualTo(node(2));
+        assertThat(queue().leaderNode()).isEqualTo(node(2));
         assertThat(queue().move()).isNull();
     }
 

@@ -338,7 +338,7 @@ class ReplicaDecisionsTest {
             cluster.ask(name, ADD_IN_SYNC, 4);
             assertThat(cluster.set(name).minimum()).isEqualTo(minimum);
             cluster.ask(name, HAND_OVER, 4);
-            assertThat(cluster.queue(name).home().node()).isEqualTo(node(4));
+            assertThat(cluster.queue(name).leaderNode().node()).isEqualTo(node(4));
             assertThat(cluster.queue(name).site().id()).isEqualTo(cluster.catalog.highestQueueId());
             assertThat(cluster.set(name).isMove()).isFalse();
         }
@@ -352,7 +352,7 @@ class ReplicaDecisionsTest {
         cluster.run(new Command.MoveQueue(V, "c", node(2)));
         cluster.ask("c", ADD_IN_SYNC, 2);
         cluster.down(1);
-        assertThat(cluster.queue("c").home().node()).isEqualTo(node(1));
+        assertThat(cluster.queue("c").leaderNode().node()).isEqualTo(node(1));
         cluster.start(2);
         assertThat(cluster.set("c").inSync()).isEqualTo(nodes(1));
         assertThat(cluster.set("c").replicaOn(node(2)).generation()).isEqualTo(2);

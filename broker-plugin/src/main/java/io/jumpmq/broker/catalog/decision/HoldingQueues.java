@@ -58,16 +58,17 @@ final class HoldingQueues {
                         vhost.name(), queue.name(), true, false, false, queue.arguments(), exchange.connection()));
     }
 
-    private static Change.QueueDeclared declaration(VirtualHost vhost, String exchange, long id, Incarnation home) {
+    private static Change.QueueDeclared declaration(
+            VirtualHost vhost, String exchange, long id, Incarnation leaderNode) {
         FieldTable arguments =
                 FieldTable.of(new TreeMap<>(Map.of(QueueArguments.TYPE, "quorum", HoldingNames.EXCHANGE, exchange)));
         return new Change.QueueDeclared(
-                vhost.name(), HoldingNames.nameFor(exchange), id, true, false, home, null, arguments);
+                vhost.name(), HoldingNames.nameFor(exchange), id, true, false, leaderNode, null, arguments);
     }
 
     /** Empty holding queues for the exchanges that these changes, which forget a node, would leave without one. */
     List<Change> replace(List<Change> changes, NodeId forgotten) {
-        Incarnation home = catalog.startedMembers().stream()
+        Incarnation leaderNode = catalog.startedMembers().stream()
                 .filter(node -> !node.equals(forgotten))
                 .map(catalog::incarnation)
                 .filter(Objects::nonNull)
@@ -78,13 +79,13 @@ final class HoldingQueues {
         List<Change> added = new ArrayList<>();
         long id = catalog.highestQueueId();
         for (Change change : changes) {
-            if (home != null && change instanceof Change.QueueDeleted deleted) {
+            if (leaderNode != null && change instanceof Change.QueueDeleted deleted) {
                 VirtualHost vhost = catalog.requireVhost(deleted.vhost());
                 String exchange = vhost.requireQueue(deleted.name()).delayedExchange();
                 if (exchange != null && !changes.contains(new Change.ExchangeDeleted(vhost.name(), exchange))) {
-                    added.add(declaration(vhost, exchange, ++id, home));
+                    added.add(declaration(vhost, exchange, ++id, leaderNode));
                     if (replicates) {
-                        ReplicaSet set = ReplicaSet.of(new QueueSite(home, id), ReplicaSet.DEFAULT_SIZE);
+                        ReplicaSet set = ReplicaSet.of(new QueueSite(leaderNode, id), ReplicaSet.DEFAULT_SIZE);
                         added.add(new Change.ReplicasChanged(vhost.name(), deleted.name(), set));
                     }
                 }

@@ -61,7 +61,7 @@ final class NodeLifecycle {
     }
 
     List<Change> evict(QueueRecord queue, NodeId absent) {
-        return queue.isTemporary() && queue.home().node().equals(absent)
+        return queue.isTemporary() && queue.leaderNode().node().equals(absent)
                 ? Removal.keepingAwaitedExchanges().queue(queue).changes()
                 : List.of();
     }
@@ -125,7 +125,7 @@ final class NodeLifecycle {
     }
 
     private static boolean endsBefore(QueueRecord queue, Incarnation next) {
-        return !queue.isRecoverable() && queue.home().endedBefore(next);
+        return !queue.isRecoverable() && queue.leaderNode().endedBefore(next);
     }
 
     private ReplicaPlan cleared(NodeId node) {
@@ -167,7 +167,7 @@ final class NodeLifecycle {
 
     private static boolean isOnlyOn(NodeId node, QueueRecord queue) {
         ReplicaSet set = queue.replicas();
-        return queue.home().node().equals(node)
+        return queue.leaderNode().node().equals(node)
                 && queue.move() == null
                 && (set == null || set.replicas().size() == 1);
     }

@@ -44,13 +44,13 @@ final class QueueLocator {
                 && !catalog.cluster().availability().isEligible(queue.home().node());
         EffectivePolicy policy = EffectivePolicy.of(policies, queue);
         boolean isBalanced = avoidsNode || isBalanced(queue, policy, command.isSpread());
-        Change.QueueDeclared atHome =
+        Change.QueueDeclared placed =
                 queue.owner() == null && isBalanced ? queue.at(leastOccupied(queue.home())) : queue;
         if (!isQuorum || !catalog.cluster().replicates()) {
-            return List.of(atHome);
+            return List.of(placed);
         }
-        ReplicaSet replicas = replicas(atHome, policy, GroupSize.initial(queue.arguments(), command.groupSize()));
-        return List.of(atHome, new Change.ReplicasChanged(queue.vhost(), queue.name(), replicas));
+        ReplicaSet replicas = replicas(placed, policy, GroupSize.initial(queue.arguments(), command.groupSize()));
+        return List.of(placed, new Change.ReplicasChanged(queue.vhost(), queue.name(), replicas));
     }
 
     /**

@@ -26,7 +26,7 @@ final class QueueMoves {
     /** A queue is to go to another node; nothing happens if it is there, or on its way there. */
     List<Change> begin(QueueRecord queue, NodeId to) {
         catalog.cluster().requireMember(to);
-        if (queue.home().node().equals(to)) {
+        if (queue.leaderNode().node().equals(to)) {
             return List.of();
         }
         Incarnation home = catalog.incarnation(to);
@@ -65,7 +65,7 @@ final class QueueMoves {
         List<Change> changes = new ArrayList<>();
         for (QueueRecord queue : vhost.queuesInOrder()) {
             QueueMove move = queue.move();
-            if (move != null && queue.home().node().equals(lost)) {
+            if (move != null && queue.leaderNode().node().equals(lost)) {
                 changes.add(placed(queue, move.from(), null));
             } else if (move != null && move.from().node().node().equals(lost)) {
                 changes.add(placed(queue, queue.site(), null));
@@ -81,7 +81,7 @@ final class QueueMoves {
             QueueMove move = queue.move();
             if (move != null
                     && !queue.isRecoverable()
-                    && !queue.home().endedBefore(now)
+                    && !queue.leaderNode().endedBefore(now)
                     && move.from().node().endedBefore(now)) {
                 changes.add(placed(queue, queue.site(), null));
             }

@@ -30,7 +30,7 @@ public final class Zones {
     /** Those of an existing queue. */
     public static Zones of(QueueRecord queue, ClusterRecord cluster) {
         return new Zones(
-                cluster, queue.arguments(), queue.policy(), queue.home().node());
+                cluster, queue.arguments(), queue.policy(), queue.leaderNode().node());
     }
 
     /** The name of the placement tag; null if the queue has none. */
