@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.impl.AMQConnection;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.TestCertificate;
@@ -560,7 +560,7 @@ class ManagementCommandsTest {
                     .isEqualTo("Closing all connections in vhost /, reason: Überholung...\nClosed 1 connections\n");
             assertThat(goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS))
                     .contains("320", "CONNECTION_FORCED - Überholung");
-        } catch (AlreadyClosedException e) {
+        } catch (ShutdownSignalException e) {
             // It is closed: that was the point.
         }
         try (Connection connection = connect();
@@ -578,7 +578,7 @@ class ManagementCommandsTest {
             assertThat(ok("ctl", "close_all_connections", "--global", "--limit", "1", "x")
                             .out())
                     .contains("Closed 1 connections");
-        } catch (AlreadyClosedException e) {
+        } catch (ShutdownSignalException e) {
             // As above.
         }
         assertThat(run("ctl", "close_connection", "nobody", "why").code()).isEqualTo(65);
