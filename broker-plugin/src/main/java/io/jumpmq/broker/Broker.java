@@ -216,7 +216,7 @@ public final class Broker {
 
         @Override
         public void queueSettingsChanged(QueueRecord queue) {
-            queue.port().settingsChanged(commands.loop());
+            catalog().afterChanges(() -> queue.port().settingsChanged(commands.loop()));
         }
 
         @Override

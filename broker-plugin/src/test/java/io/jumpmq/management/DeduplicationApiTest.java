@@ -64,6 +64,13 @@ class DeduplicationApiTest {
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
     }
 
+    private void setPolicy(String definition) {
+        Api.of(broker).delete("policies/%2f/p");
+        Api.of(broker)
+                .put("policies/%2f/p", "{\"pattern\": \"q\", \"definition\": " + definition + "}")
+                .expect(201);
+    }
+
     private JsonNode document(String queue) {
         return Api.of(broker).get("queues/%2f/" + queue).expect(200).json();
     }
@@ -76,11 +83,7 @@ class DeduplicationApiTest {
     @Test
     void aPolicyTurnsItOnAndIdsSurviveRestartsAndAPurge() throws Exception {
         channel.queueDeclare("q", true, false, false, null);
-        Api.of(broker)
-                .put(
-                        "policies/%2f/ids",
-                        "{\"pattern\": \"q\", \"definition\": {\"deduplication-window\": \"3600000\"}}")
-                .expect(201);
+        setPolicy("{\"deduplication-window\": \"3600000\"}");
         publish("q", 3);
         stop();
         start();
@@ -95,6 +98,25 @@ class DeduplicationApiTest {
                 {"window": 3600000, "effective_window": 3600000, "ids": 5, "evicted_ids": 0, "duplicates": 3}"""));
         assertThat(metric("duplicates_total", "q")).isEqualTo(3);
         assertThat(metric("window_seconds", "q")).isEqualTo(3_600);
+    }
+
+    @Test
+    void aStartFollowsOnlyTheLastPolicyInTheJournal() throws Exception {
+        setPolicy("{\"max-length\": 1, \"message-ttl\": 0}");
+        channel.queueDeclare("q", true, false, false, null);
+        for (int i = 0; i < 300; i++) { // A queue that starts early runs while these are replayed.
+            channel.queueDeclareNoWait("other" + i, true, false, false, null);
+        }
+        channel.queueDeclarePassive("other299");
+        setPolicy("{\"deduplication-window\": 3600000}");
+        publish("q", 3);
+        stop();
+        start();
+        assertThat(channel.queuePurge("q").getMessageCount()).isEqualTo(3);
+
+        publish("q", 5);
+
+        assertThat(channel.messageCount("q")).isEqualTo(2);
     }
 
     @Test

@@ -39,6 +39,7 @@ public final class Catalog {
     private final Map<NodeId, Incarnation> nodes = new ConcurrentSkipListMap<>(Comparator.comparing(NodeId::value));
     private final Map<ConnectionId, Set<QueueRecord>> exclusiveQueues = new HashMap<>();
     private final ReplicaIndex replicas = new ReplicaIndex();
+    private final List<Runnable> afterChanges = new ArrayList<>();
     private long nextQueueId = 1;
     private volatile boolean isChanging;
 
@@ -309,6 +310,16 @@ public final class Catalog {
         } finally {
             isChanging = false;
         }
+        afterChanges.forEach(Runnable::run);
+        afterChanges.clear();
+    }
+
+    /**
+     * Lets the observer postpone an action until the current run of changes is complete. Before that, a queue may have
+     * a policy that a later change replaces, and must not act on it.
+     */
+    public void afterChanges(Runnable action) {
+        afterChanges.add(action);
     }
 
     /** Whether a run of changes, such as a recovery, is only partly applied. Any thread. */

@@ -157,7 +157,7 @@ final class Forwarder {
         return pauses == 0 && context.queues().isForwarding() && !mustAwaitCatalog() && !credit.isBlocked();
     }
 
-    /** A queue starts while the catalog is still being recovered, when its exchange may lack bindings. */
+    /** While a run of changes is only partly applied, the exchange may lack bindings. */
     private boolean mustAwaitCatalog() {
         if (!awaitsCatalog && catalog.isChanging()) {
             awaitsCatalog = true;

@@ -115,7 +115,7 @@ final class LocalQueue implements QueueLeader {
             resumptions.start(0);
             mailbox.openUnused();
         } else {
-            loop.submit(found -> start(found, 0), recovered);
+            context.commands().catalog().afterChanges(() -> loop.submit(found -> start(found, 0), recovered));
         }
     }
 
