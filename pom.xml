@@ -6,7 +6,7 @@
 
   <groupId>io.jumpmq</groupId>
   <artifactId>jumpmq</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>JumpMQ</name>
   <description>A RabbitMQ-compatible message broker around a consistent-hash exchange</description>
@@ -27,7 +27,7 @@
   <!-- Every version stands here and nowhere else. -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-11-20T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.proc>none</maven.compiler.proc>
     <!-- -Werror stops at the first class with a warning; -Dwarnings=-g shows them all. -->
@@ -83,6 +83,7 @@
     <build-helper-plugin.version>3.6.2</build-helper-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.14.1</compiler-plugin.version>
+    <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <dependency-plugin.version>3.8.1</dependency-plugin.version>
     <exec-plugin.version>3.6.2</exec-plugin.version>
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
@@ -349,6 +350,13 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>${jar-plugin.version}</version>
+          <configuration>
+            <archive>
+              <manifestEntries>
+                <Implementation-Version>${project.version}</Implementation-Version>
+              </manifestEntries>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-source-plugin</artifactId>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.jumpmq</groupId>
     <artifactId>jumpmq</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>broker-plugin</artifactId>
   <name>JumpMQ broker</name>
@@ -157,6 +157,12 @@
     <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Micrometer depends on it, so the bill of materials lists it, and the server's jar has to match that. -->
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <scope>compile</scope>
     </dependency>
     <dependency>
       <!-- For JumpMqExtension. A test suite brings its own JUnit. -->
@@ -436,6 +442,18 @@
                     <fileset>
                       <directory>${dist.directory}</directory>
                     </fileset>
+                    <fileset>
+                      <!-- Scripts and the Dockerfile find a package by a pattern, which must match one version only. -->
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>jumpmq-*.tar.gz</include>
+                        <include>jumpmq-*-image.tar</include>
+                        <include>jumpmq_*.deb</include>
+                      </includes>
+                      <excludes>
+                        <exclude>jumpmq-${project.version}-image.tar</exclude>
+                      </excludes>
+                    </fileset>
                   </filesets>
                 </configuration>
               </execution>
@@ -661,6 +679,33 @@
           </plugin>
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn package -DskipTests -Psbom: the bill of materials of the server's jar. -->
+      <id>sbom</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>${cyclonedx-plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <outputFormat>json</outputFormat>
+                  <outputName>jumpmq-${project.version}.cdx</outputName>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.jumpmq</groupId>
     <artifactId>jumpmq</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>stats-tests</artifactId>
   <name>JumpMQ statistics</name>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.jumpmq</groupId>
     <artifactId>jumpmq</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.2.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>jumpmq-embedded</artifactId>
@@ -34,7 +34,6 @@
           <archive>
             <manifestEntries>
               <Automatic-Module-Name>io.jumpmq.embedded</Automatic-Module-Name>
-              <Implementation-Version>${project.version}</Implementation-Version>
             </manifestEntries>
           </archive>
         </configuration>

@@ -27,18 +27,25 @@
       <directory>${project.basedir}/src/main/scripts</directory>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
       <directory>${dist.directory}/manuals/man</directory>
       <outputDirectory>share/man</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
       <directory>${dist.directory}/manuals/completion</directory>
       <outputDirectory>share/bash-completion/completions</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
       <directory>${project.basedir}/src/main/grafana</directory>
       <outputDirectory>share/grafana</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
       <directory>${dist.directory}/notices</directory>
@@ -48,10 +55,14 @@
         <include>licenses/*/**/*LICENSE*</include>
         <include>licenses/*/**/*NOTICE*</include>
       </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
       <directory>${project.basedir}/src/dist/licenses</directory>
       <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory>
@@ -60,10 +71,15 @@
         <include>*.md</include>
         <include>LICENSE</include>
         <include>docs/**</include>
+        <include>exchange-core/README.md</include>
+        <include>stats-tests/*.md</include>
+        <include>stats-tests/results/*</include>
       </includes>
       <excludes>
         <exclude>docs/examples/*.sh</exclude>
       </excludes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
   </fileSets>
 </assembly>

@@ -1,0 +1,43 @@
+package io.jumpmq.release;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The files that cannot take the version from the root pom repeat it correctly. */
+class VersionTest {
+    private static final String POM_VERSION = "<artifactId>jumpmq</artifactId>\\s*<version>(.+?)<";
+    private static final String NEWEST_SECTION = "(?s)\\A.*?^## (\\d\\S+)";
+
+    @ParameterizedTest
+    @CsvSource({
+        "exchange-core/pom.xml," + POM_VERSION,
+        "broker-plugin/pom.xml," + POM_VERSION,
+        "broker-plugin/embedded/pom.xml," + POM_VERSION,
+        "stats-tests/pom.xml," + POM_VERSION,
+        "broker-plugin/src/dist/chart/Chart.yaml, ^(?:version|appVersion): (.+)",
+        "CHANGELOG.md," + NEWEST_SECTION,
+        "README.md, is young \\((.+?)\\)",
+        "docs/clustering.md, 127\\.0\\.0\\.1:\\d+  (\\S+)$",
+        "docs/plugins.md, in version `(.+?)`"
+    })
+    void aFileHasTheVersionOfTheRootPom(String file, String pattern) throws IOException {
+        String version = find("pom.xml", POM_VERSION).get(0);
+
+        assertThat(find(file, pattern)).as("the version in %s", file).containsOnly(version);
+    }
+
+    private static List<String> find(String file, String pattern) throws IOException {
+        return Pattern.compile(pattern, Pattern.MULTILINE)
+                .matcher(Files.readString(Path.of("..", file)))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+    }
+}
