@@ -8,8 +8,10 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.ring.hash.ElasticHash;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +41,8 @@ final class Buckets {
     /** The members that may be able to take a message. */
     private final ArrayDeque<ElasticMember> awake = new ArrayDeque<>();
 
-    /** All lines with messages in memory, and some that had any. */
-    private List<MessageLine> resident = new ArrayList<>();
+    /** All lines with messages in memory, and some that had any. An empty key line leaves, because it may have ended. */
+    private Set<MessageLine> resident = new LinkedHashSet<>();
 
     private long gate = Backlog.NO_GATE;
     private int limit;
@@ -167,9 +169,9 @@ final class Buckets {
 
     /** Returns the lines that may have messages in memory, and forgets them: the caller drains them all. */
     List<MessageLine> takeResident() {
-        List<MessageLine> taken = resident;
+        List<MessageLine> taken = new ArrayList<>(resident);
         taken.forEach(line -> line.isResident = false);
-        resident = new ArrayList<>();
+        resident = new LinkedHashSet<>();
         return taken;
     }
 
@@ -177,6 +179,10 @@ final class Buckets {
     void changed(MessageLine line) {
         if (line instanceof KeyLine key) {
             parked.changed(key);
+            if (key.isResident && key.count() == 0) {
+                key.isResident = false;
+                resident.remove(key);
+            }
         }
         place(line.bucket);
     }
