@@ -43,6 +43,13 @@ class ManualsTest {
     }
 
     @Test
+    void aSharedOptionIsExplainedOnceAndNamedByItsCommands() throws IOException {
+        assertThat(generated("cli-reference.md"))
+                .containsOnlyOnce("| `--cacert FILE` |")
+                .containsPattern("### jumpmq ring set\n[^#]+#shared-options\\): `--cacert FILE`");
+    }
+
+    @Test
     void eachTopLevelCommandHasAManPageWithItsSubcommands() throws IOException {
         assertThat(generated("man/man1/jumpmq.1")).contains("\\fBjumpmq\\-server\\fR(1)");
         assertThat(generated("man/man1/jumpmq-server.1")).contains("\\-\\-data\\-dir", ".SH EXIT CODES");
