@@ -191,6 +191,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Only Qpid JMS needs it. Netty's BOM would give it the scope "runtime", and so put it into the server's jar. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-kqueue</artifactId>
+      <classifier>osx-x86_64</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.amqp</groupId>
       <artifactId>spring-rabbit</artifactId>
       <scope>test</scope>
