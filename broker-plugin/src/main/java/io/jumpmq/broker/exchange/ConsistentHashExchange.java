@@ -102,7 +102,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final EpochCounter unroutable = new EpochCounter();
         private final LongAdder timeouts = new LongAdder();
         private final KeySample keys = new KeySample();
-        private final HotKeys hotKeys = new HotKeys();
+        private final SharedHotKeys hotKeys = new SharedHotKeys();
         private final RingHistory history = new RingHistory();
 
         ConsistentHashRouter(HashAlgorithm algorithm, @Nullable String header, @Nullable String property) {
@@ -133,7 +133,7 @@ public final class ConsistentHashExchange implements ExchangeType {
 
         /** Which keys come often. */
         public HotKeys hotKeys() {
-            return hotKeys;
+            return hotKeys.current();
         }
 
         /** Its last changes, the newest first. Any thread. */

@@ -38,7 +38,11 @@ public final class HotKeys {
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record HotKey(byte[] key, long hash, double share) {}
 
-    private record Key(KeyBytes start, long hash) {}
+    record Key(KeyBytes start, long hash) {
+        static Key of(byte[] bytes, long hash) {
+            return new Key(new KeyBytes(bytes.length <= LONGEST_KEY ? bytes : Arrays.copyOf(bytes, LONGEST_KEY)), hash);
+        }
+    }
 
     private static final class Count {
         private long count;
@@ -62,7 +66,14 @@ public final class HotKeys {
 
     /** Notes the key of a message, with the hash that places it: a long, typed or missing key does not yield it. */
     public synchronized void see(byte[] bytes, long hash) {
-        Key key = new Key(new KeyBytes(bytes.length <= LONGEST_KEY ? bytes : Arrays.copyOf(bytes, LONGEST_KEY)), hash);
+        count(Key.of(bytes, hash));
+    }
+
+    synchronized void seeAll(List<Key> keys) {
+        keys.forEach(this::count);
+    }
+
+    private void count(Key key) {
         Count count = counts.get(key);
         if (count == null) {
             if (counts.size() == COUNTERS) {

@@ -3,9 +3,27 @@ package io.jumpmq.broker.exchange;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class HotKeysTest {
+    @Test
+    void aLoopSamplesWithoutTheSharedLockAndAReaderSeesEverySample() throws Exception {
+        SharedHotKeys shared = new SharedHotKeys();
+        HotKeys keys = shared.current();
+        byte[] key = {1};
+        synchronized (keys) {
+            CompletableFuture.runAsync(() -> shared.see(key, 0)).get(1, TimeUnit.MINUTES);
+        }
+        for (int i = 0; i < 100; i++) {
+            shared.see(key, 0);
+        }
+
+        assertThat(keys.sampled()).as("one full buffer").isEqualTo(64);
+        assertThat(shared.current().sampled()).isEqualTo(101);
+    }
+
     @Test
     void aKeyThatGetsHotLateIsFoundAmongKeysThatNeverRepeat() {
         HotKeys keys = new HotKeys();

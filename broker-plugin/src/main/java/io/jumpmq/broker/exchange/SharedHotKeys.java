@@ -1,0 +1,56 @@
+package io.jumpmq.broker.exchange;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * {@link HotKeys} that all loops feed. Each loop buffers its samples, and takes the shared lock only once per
+ * {@value #BATCH} samples, or 2,048 messages. One sketch per loop would not do: that of an idle loop would never fade.
+ */
+final class SharedHotKeys {
+    private static final int BATCH = 64;
+
+    private final HotKeys keys = new HotKeys();
+
+    /** Each is guarded by itself; that lock comes before the lock of the keys. */
+    private final List<List<HotKeys.Key>> buffers = new CopyOnWriteArrayList<>();
+
+    @SuppressWarnings("ThreadLocalUsage") // One buffer per exchange and loop.
+    private final ThreadLocal<List<HotKeys.Key>> ownBuffer = ThreadLocal.withInitial(this::newBuffer);
+
+    private List<HotKeys.Key> newBuffer() {
+        List<HotKeys.Key> buffer = new ArrayList<>();
+        buffers.add(buffer);
+        return buffer;
+    }
+
+    /** See {@link HotKeys#wants}. */
+    boolean wants() {
+        return keys.wants();
+    }
+
+    /** See {@link HotKeys#see}. */
+    void see(byte[] key, long hash) {
+        List<HotKeys.Key> buffer = ownBuffer.get();
+        synchronized (buffer) {
+            buffer.add(HotKeys.Key.of(key, hash));
+            if (buffer.size() == BATCH) {
+                drain(buffer);
+            }
+        }
+    }
+
+    /** The keys, including all samples so far. Any thread. */
+    HotKeys current() {
+        buffers.forEach(this::drain);
+        return keys;
+    }
+
+    private void drain(List<HotKeys.Key> buffer) {
+        synchronized (buffer) {
+            keys.seeAll(buffer);
+            buffer.clear();
+        }
+    }
+}
