@@ -39,6 +39,7 @@ public final class Catalog {
     private final Map<NodeId, Incarnation> nodes = new ConcurrentSkipListMap<>(Comparator.comparing(NodeId::value));
     private final Map<ConnectionId, Set<QueueRecord>> exclusiveQueues = new HashMap<>();
     private final ReplicaIndex replicas = new ReplicaIndex();
+    private final QueueIds queueIds = new QueueIds();
     private final List<Runnable> afterChanges = new ArrayList<>();
     private long nextQueueId = 1;
     private volatile boolean isChanging;
@@ -187,6 +188,7 @@ public final class Catalog {
 
     void declared(QueueRecord queue) {
         reserveQueueIds(queue.id());
+        queueIds.add(queue);
         replicas.add(queue);
         ConnectionId owner = queue.owner();
         if (owner != null) {
@@ -209,6 +211,7 @@ public final class Catalog {
     }
 
     void deleted(QueueRecord queue) {
+        queueIds.remove(queue);
         replicas.remove(queue);
         ConnectionId owner = queue.owner();
         if (owner != null) {
@@ -285,6 +288,12 @@ public final class Catalog {
     /** Never gives a queue an id up to this one: something of an older queue may still be around. */
     public void reserveQueueIds(long highest) {
         nextQueueId = Math.max(nextQueueId, highest + 1);
+    }
+
+    /** The id for a queue that is declared now. */
+    public long newQueueId(String vhost, String name) {
+        boolean spreads = cluster.founded() == null || cluster.version() >= ClusterRecord.SPREAD_QUEUE_IDS;
+        return spreads ? queueIds.choose(vhost, name, nextQueueId) : nextQueueId;
     }
 
     /** The highest id that a queue was given, or may not be given any more. */

@@ -59,6 +59,9 @@ public final class ClusterRecord {
     /** Once all members know this version, ordered rings have {@link Drains}, and publishes carry their routes' versions. */
     public static final int ORDERED_RINGS = 5;
 
+    /** From this version on, {@code QueueIds} chooses a new queue's id. */
+    public static final int SPREAD_QUEUE_IDS = 5;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

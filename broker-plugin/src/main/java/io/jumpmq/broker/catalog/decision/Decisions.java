@@ -86,8 +86,8 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
         List<Change> declared = new ArrayList<>();
-        for (Change.QueueDeclared queue :
-                topology.declareQueue(vhost, command, catalog.highestQueueId() + 1, catalog.cluster())) {
+        long id = catalog.newQueueId(vhost.name(), command.name());
+        for (Change.QueueDeclared queue : topology.declareQueue(vhost, command, id, catalog.cluster())) {
             declared.addAll(locator.place(queue, vhost.policies(), command));
         }
         return followedBy(List.copyOf(declared), raised);
