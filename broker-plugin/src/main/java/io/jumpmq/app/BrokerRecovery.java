@@ -92,12 +92,14 @@ final class BrokerRecovery {
             defect.complete(failure);
         });
         AtomicReference<@Nullable Broker> whole = new AtomicReference<>();
-        MemoryBudget memory = new MemoryBudget(settings.messageMemoryBytes, settings.connectionMemoryBytes, () -> {
+        Runnable pageOut = () -> {
             Broker running = whole.get();
             if (running != null) {
                 running.queues().pageOut();
             }
-        });
+        };
+        MemoryBudget memory = new MemoryBudget(
+                settings.messageMemoryBytes, settings.connectionMemoryBytes, settings.threads, pageOut);
         Membership cluster;
         try {
             cluster = cluster(settings, loops, clock, store);

@@ -15,8 +15,11 @@ public final class MemoryBudget {
     /** What a queue keeps at hand when memory gets short. */
     private static final long SOME_BYTES = 256 << 10;
 
-    /** What is at hand, at most: with more of it nothing is faster, but the heap is larger by several times as much. */
-    private static final long MAX_AT_HAND_BYTES = 64 << 20;
+    /** The most that one queue keeps in memory. More makes it no faster, and the collector has to copy it. */
+    private static final long QUEUE_BYTES = 32 << 20;
+
+    /** However few loops there are, queues may keep this fraction of the limit in memory. */
+    private static final int RESIDENT_DIVISOR = 32;
 
     /** A queue that has less than this outstanding can always load, so that other queues' consumers cannot starve its own. */
     private static final long ALLOWANCE_BYTES = 1 << 20;
@@ -26,6 +29,7 @@ public final class MemoryBudget {
 
     private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
+    private final int loops;
     private final Runnable onSpent;
     private final Signal alarmChanges = new Signal();
     private final ConnectionMemory connections;
@@ -34,14 +38,20 @@ public final class MemoryBudget {
     private volatile boolean spent;
     private volatile long keepBytes;
 
+    /** A budget for one loop. */
+    public MemoryBudget(long limitBytes, long connectionBytes, Runnable onSpent) {
+        this(limitBytes, connectionBytes, 1, onSpent);
+    }
+
     /**
      * A budget of so many bytes; none at all has all publishers wait.
      *
      * @param connectionBytes how much of it connections may hold
      * @param onSpent called by whichever thread has gone beyond it
      */
-    public MemoryBudget(long limitBytes, long connectionBytes, Runnable onSpent) {
+    public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
         requireNotNegative(limitBytes);
+        this.loops = loops;
         this.limitBytes = limitBytes;
         this.spent = limitBytes == 0;
         this.onSpent = onSpent;
@@ -160,7 +170,9 @@ public final class MemoryBudget {
 
     /** Beyond which queues page out. Message ids do not count towards it. */
     private long atHandBytes() {
-        return Math.min(Math.max(0, limitBytes - ids.heldBytes()) / 2, MAX_AT_HAND_BYTES);
+        long available = Math.max(0, limitBytes - ids.heldBytes());
+        long wanted = Math.max(Math.max(2, loops) * QUEUE_BYTES, available / RESIDENT_DIVISOR);
+        return Math.min(available / 2, wanted);
     }
 
     /** How much one queue should hold at most, if it can page out. Any thread. */
@@ -173,7 +185,8 @@ public final class MemoryBudget {
             // Publishers are stopped so that queues drain, which they should not do a message at a time.
             return SOME_BYTES;
         }
-        return held - ids.heldBytes() > atHandBytes() ? Math.min(SOME_BYTES, limit / 8) : atHandBytes() / 2;
+        long atHand = atHandBytes();
+        return held - ids.heldBytes() > atHand ? Math.min(SOME_BYTES, limit / 8) : Math.min(atHand / 2, QUEUE_BYTES);
     }
 
     /** Whether publishers have to wait. Any thread. */

@@ -6,15 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MemoryBudgetTest {
     private static final long MIB = 1 << 20;
 
-    private final MemoryBudget large = new MemoryBudget(4096 * MIB, 0, () -> {});
-
-    @Test
-    void queuesPageOutBeyondAFixedSizeHoweverMuchMemoryThereIs() {
-        large.add(64 * MIB);
+    @ParameterizedTest
+    @CsvSource({"400, 1, 64", "400, 2, 64", "400, 16, 200", "4096, 2, 128", "4096, 16, 512"})
+    void thePagingLevelFollowsCoresAndMemory(long limitMib, int loops, long levelMib) {
+        MemoryBudget large = new MemoryBudget(limitMib * MIB, 0, loops, () -> {});
+        large.add(levelMib * MIB);
         assertEquals(32 * MIB, large.keepBytes());
         large.add(1);
         assertEquals(256 << 10, large.keepBytes());
