@@ -6,15 +6,16 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives back to the machine what the start, or a burst, has left. Java's heap shrinks only when all of it is collected, for which there
- * is no reason when little happens any more; and the C library keeps what Java's compilers have freed. Clients wait for as long as it
- * takes, so it is done seldom, in a lull, and not at all while much is in use.
+ * Returns to the system the memory that the start or a burst has left. The heap shrinks only after a collection of
+ * all of it, which a quiet node never needs, and the C library keeps what the JIT compilers have freed. The collection
+ * waits for a lull. If it would stop the node, it is skipped while much of the heap is in use.
  */
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
@@ -37,7 +38,7 @@ final class MemoryRelease {
     /** With less allocated between two looks, hardly any client is at work. */
     private static final long STILL_BYTES = 512 << 10;
 
-    /** It takes about a millisecond for each MiB in use. */
+    /** A collection that stops the node takes about a millisecond for each MiB in use. */
     private static final long MAX_USED_BYTES = 256L << 20;
 
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
@@ -47,6 +48,7 @@ final class MemoryRelease {
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
+    private final boolean isConcurrent;
     private Heap last = new Heap(0, 0, 0, 0);
     private long settledBytes;
     private long mostHeldBytes;
@@ -73,11 +75,22 @@ final class MemoryRelease {
         }
     }
 
+    /** @param isConcurrent whether the node keeps running during an explicit collection */
+    MemoryRelease(boolean isConcurrent) {
+        this.isConcurrent = isConcurrent;
+    }
+
     /** Looks now and then, as long as the process lives. */
     static void start(LongSupplier heldBytes) {
-        Thread thread = new Thread(() -> new MemoryRelease().run(heldBytes), "jumpmq-memory");
+        Thread thread = new Thread(() -> new MemoryRelease(collectsConcurrently()).run(heldBytes), "jumpmq-memory");
         thread.setDaemon(true);
         thread.start();
+    }
+
+    private static boolean collectsConcurrently() {
+        HotSpotDiagnosticMXBean options = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        return Stream.of("UseG1GC", "ExplicitGCInvokesConcurrent")
+                .allMatch(name -> Boolean.parseBoolean(options.getVMOption(name).getValue()));
     }
 
     private void run(LongSupplier heldBytes) {
@@ -132,7 +145,8 @@ final class MemoryRelease {
         boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && lulls > 0;
         mostHeldBytes = Math.max(mostHeldBytes, heap.heldBytes);
         boolean hasDrained = mostHeldBytes - heap.heldBytes >= DRAINED_BYTES;
-        return (hasGrown || hasDrained) && (isStill || lulls >= LONG_LULL) && heap.usedBytes <= MAX_USED_BYTES;
+        boolean isShortPause = isConcurrent || heap.usedBytes <= MAX_USED_BYTES;
+        return (hasGrown || hasDrained) && (isStill || lulls >= LONG_LULL) && isShortPause;
     }
 
     private void countLulls(long collections) {

@@ -82,6 +82,51 @@ class LauncherOptionsTest {
         assertThat(arguments.contains("-XX:TrimNativeHeapInterval=2000")).isEqualTo(trims);
     }
 
+    /** Lets the real Java answer the launcher's question about the machine. */
+    private void measureWithRealJava() throws Exception {
+        Files.writeString(folder.resolve("bin/java"), """
+                #!/bin/sh
+                case "$*" in *PrintFlagsFinal*) exec '%s/bin/java' "$@" ;; esac
+                printf '%%s\\n' "$@"
+                """.formatted(System.getProperty("java.home")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "server, 16, -XX:MaxRAM=512m, Serial, 64",
+        "server, 2, -XX:MaxRAM=2g, Serial, 64",
+        "server, 2, -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, G1, 64",
+        "server, 16, -XX:MaxRAM=2g, G1, 256",
+        "server, 1, -XX:MaxRAM=24g, G1, 32",
+        "server, 16, -XX:MaxRAM=24g, G1, 416",
+        "server, 16, -XX:MaxRAM=24g -Xmx512m, Serial, 64",
+        "server, 2, -Xmx4g -javaagent:missing.jar, G1, 64",
+        "router, 16, -XX:MaxRAM=24g, Serial, 64"
+    })
+    void theCollectorFollowsTheMachine(String command, int cores, String options, String collector, int youngMb)
+            throws Exception {
+        measureWithRealJava();
+
+        assertThat(javaArguments(command, "JAVA_TOOL_OPTIONS", options + " -XX:ActiveProcessorCount=" + cores))
+                .filteredOn(option -> option.matches("-XX:(.Use.*GC|MaxNewSize=.*)"))
+                .containsExactly("-XX:+Use" + collector + "GC", "-XX:MaxNewSize=" + youngMb + "m");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        SERIAL + ", G1",
+        "-XX:-UseG1GC, G1",
+        "-Xmn1g, MaxNewSize",
+        "-XX:NewRatio=3, MaxNewSize",
+        "-XX:MaxGCPauseMillis=10, MaxGCPauseMillis"
+    })
+    void theUsersOptionsWinOnALargeMachine(String option, String omitted) throws Exception {
+        measureWithRealJava();
+
+        assertThat(javaArguments("server", "JAVA_TOOL_OPTIONS", "-Xmx8g " + option))
+                .noneMatch(argument -> argument.startsWith("-XX:") && argument.contains(omitted));
+    }
+
     @Test
     void quotesAndOptionFilesAreRead() throws Exception {
         Files.writeString(folder.resolve("arguments"), "-XX:VMOptionsFile=options\r\n");

@@ -34,7 +34,7 @@ class MemoryReleaseTest {
     }
 
     private static MemoryRelease settledAt(long heapBytes) {
-        MemoryRelease release = new MemoryRelease();
+        MemoryRelease release = new MemoryRelease(false);
         release.settled(new Heap(0, 0, heapBytes, 0));
         return release;
     }
@@ -50,6 +50,15 @@ class MemoryReleaseTest {
         release.settled(drained);
         for (int look = 0; look < 3 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
             assertFalse(release.isDue(drained));
+        }
+    }
+
+    @Test
+    void aLargeHeapIsCollectedOnlyIfTheNodeKeepsRunning() {
+        for (boolean isConcurrent : List.of(false, true)) {
+            MemoryRelease release = new MemoryRelease(isConcurrent);
+            release.isDue(new Heap(1, 4096 * MIB, 8192 * MIB, 4000 * MIB));
+            assertEquals(isConcurrent, release.isDue(new Heap(1, 4096 * MIB, 8192 * MIB, 0)));
         }
     }
 

@@ -19,6 +19,11 @@ public class QueueEntry {
     /** For {@link #expiresAtMillis}: never. */
     public static final long NEVER = Long.MAX_VALUE;
 
+    /** The launcher's region size for the G1 collector. An array above half of it takes whole regions. */
+    private static final int REGION_BYTES = 4 << 20;
+
+    private static final int ARRAY_HEADER_BYTES = 16;
+
     private static final DeathReason[] DEATHS = DeathReason.values();
 
     private Message message;
@@ -130,9 +135,11 @@ public class QueueEntry {
         return deliveryCount;
     }
 
-    /** Size of what a message has beside its body, in bytes. */
+    /** The memory that a message takes beside its body: key, header, and the rest of a large body's last region. */
     public int headerBytes() {
-        return message.footprint() - Message.OVERHEAD_BYTES - message.bodyBytes();
+        int array = ARRAY_HEADER_BYTES + message.bodyBytes();
+        int padding = array > REGION_BYTES / 2 ? Math.floorMod(-array, REGION_BYTES) : 0;
+        return message.footprint() - Message.OVERHEAD_BYTES - message.bodyBytes() + padding;
     }
 
     /** The memory that it takes until it is paged out. */
