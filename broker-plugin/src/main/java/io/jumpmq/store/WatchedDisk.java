@@ -2,6 +2,7 @@ package io.jumpmq.store;
 
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.FileKey;
+import io.jumpmq.store.disk.FileWatch;
 import io.jumpmq.store.disk.ForwardingDisk;
 import io.jumpmq.store.messages.SegmentSummary;
 import java.io.IOException;
@@ -38,14 +39,13 @@ final class WatchedDisk extends ForwardingDisk {
     }
 
     private File watch(File file) throws IOException {
-        Path path = directory.resolve(file.name());
-        FileKey key = FileKey.of(path);
-        keys.put(file.name(), key);
+        FileWatch watch = new FileWatch(directory, file.name());
+        keys.put(file.name(), watch.key());
         return new ForwardingFile(file) {
             @Override
             public void flush() throws IOException {
                 super.flush();
-                key.require(path);
+                watch.check();
             }
         };
     }
