@@ -24,6 +24,7 @@ import io.jumpmq.store.messages.SlotReader;
 import io.jumpmq.store.raft.DiskRaftStore;
 import io.jumpmq.store.raft.RaftDirectory;
 import io.jumpmq.store.writer.DiskMessageStore;
+import io.jumpmq.store.writer.ReadThreads;
 import io.jumpmq.store.writer.StoreThread;
 import io.jumpmq.store.writer.WriterContext;
 import io.microraft.persistence.RaftStoreSerializer;
@@ -35,6 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +54,9 @@ public final class DiskStore {
 
     private static final long SEGMENT_SHARE = 4;
 
+    /** There is one reading thread for each core, up to this number. */
+    private static final int MAX_READERS = 8;
+
     /**
      * What a simulation replaces.
      *
@@ -59,6 +64,7 @@ public final class DiskStore {
      */
     record Environment(
             long segmentBytes,
+            int readers,
             BiFunction<String, StoreFailure, ExecutorService> workers,
             long nowMillis,
             LongSupplier nanoTime) {}
@@ -96,7 +102,9 @@ public final class DiskStore {
         long step = Math.min(JOURNAL_STEP, segmentBytes / SEGMENT_SHARE);
         CatalogJournal journal = CatalogJournal.open(disks.catalog(), found.catalog(), step);
 
-        ExecutorService reading = environment.workers.apply("read", failure);
+        ReadThreads reading = new ReadThreads(IntStream.range(0, environment.readers)
+                .mapToObj(number -> environment.workers.apply("read-" + number, failure))
+                .toList());
         context = new WriterContext(found.messages().log(), files, journal, reading, guard, failure, nanoTime);
         DiskMessageStore.Options options = new DiskMessageStore.Options(
                 settings.flushEvery(),
@@ -106,7 +114,7 @@ public final class DiskStore {
         messages = new DiskMessageStore(
                 context,
                 options,
-                new SlotReader(formats),
+                () -> new SlotReader(formats),
                 new LostDataMark(disks.catalog()),
                 () -> OpenBackup.of(disks),
                 counters);
@@ -143,7 +151,11 @@ public final class DiskStore {
             Consumer<Throwable> onFailure)
             throws IOException {
         Environment real = new Environment(
-                settings.segmentBytes(), StoreThread::executor, System.currentTimeMillis(), System::nanoTime);
+                settings.segmentBytes(),
+                Math.min(MAX_READERS, Runtime.getRuntime().availableProcessors()),
+                StoreThread::executor,
+                System.currentTimeMillis(),
+                System::nanoTime);
         try {
             return new DiskStore(guard, disks, settings, formats, real, onFailure);
         } catch (IOException | RuntimeException e) {

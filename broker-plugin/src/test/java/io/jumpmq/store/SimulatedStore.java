@@ -31,6 +31,7 @@ public final class SimulatedStore implements NodeStorage {
     public static final long SEGMENT = 64 << 10;
 
     private static final int LOOPS = 3;
+    private static final int READERS = 2;
     private static final long CONNECTION_BYTES = 16 << 20;
     private static final long TICK_NANOS = 10_000_000;
 
@@ -42,7 +43,7 @@ public final class SimulatedStore implements NodeStorage {
     private final List<Simulation.Work> workers = List.of(
             this::write,
             this::flush,
-            () -> tasks("read").step(),
+            () -> tasks("read-0").step() || tasks("read-1").step(),
             () -> tasks("files").step());
     private final List<Throwable> defects = new ArrayList<>();
     private long nanos;
@@ -114,6 +115,7 @@ public final class SimulatedStore implements NodeStorage {
                 List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
                 new DiskStore.Environment(
                         segmentBytes,
+                        READERS,
                         (what, failure) -> tasks(what),
                         simulation.nowMillis(),
                         () -> nanos += TICK_NANOS),

@@ -15,8 +15,11 @@ final class FlushProgress {
         this.watermark = watermark;
     }
 
-    /** Something was flushed; notes it. Any thread, in the order of the commits. */
-    void flushed(Commit commit) throws IOException {
+    /** Something was flushed; notes it, unless a later commit is noted. Any thread. */
+    synchronized void flushed(Commit commit) throws IOException {
+        if (covers(commit)) {
+            return;
+        }
         watermark.write(commit.segment().number, commit.end());
         end = commit.end(); // Before the number: a mixture must not tell too much.
         segment = commit.segment().number;

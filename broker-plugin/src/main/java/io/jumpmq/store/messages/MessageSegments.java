@@ -279,7 +279,12 @@ public final class MessageSegments {
         }
     }
 
-    /** Something was flushed; notes it. Any thread, in the order of the commits. */
+    /** How many bytes the flush of a commit would make durable. */
+    public long unflushedBytes(Commit commit) {
+        return commit.end - progress.endIn(commit.segment);
+    }
+
+    /** Something was flushed; notes it. Any thread. */
     public void flushed(Commit commit) throws IOException {
         progress.flushed(commit);
     }

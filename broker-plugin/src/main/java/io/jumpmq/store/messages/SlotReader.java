@@ -21,7 +21,11 @@ public final class SlotReader {
     /** What is read though nobody asked for it, rather than reading twice. */
     private static final int GAP = 32 << 10;
 
-    private static final int WINDOW = 2 << 20;
+    /** One read fits the processor's cache, from which its records are then checked and copied. */
+    private static final int WINDOW = 256 << 10;
+
+    /** A buffer that has grown beyond this for a large message is not kept. */
+    private static final int MAX_KEPT_BYTES = 2 << 20;
 
     private final Records records = new Records();
     private final Map<Integer, MessageFormat> formats;
@@ -79,7 +83,7 @@ public final class SlotReader {
         Slot last = run.get(run.size() - 1);
         int length = (int) (last.offset() + last.size() - first.offset());
         if (window.capacity() < length) {
-            window = ByteBuffer.allocateDirect(Math.max(WINDOW, length));
+            window = ByteBuffer.allocateDirect(length <= WINDOW ? WINDOW : Math.max(MAX_KEPT_BYTES, length));
         }
         window.clear().limit(length);
         try {
@@ -113,7 +117,7 @@ public final class SlotReader {
                     Records.stamp(in, 0),
                     Records.bucket(in, 0)));
         }
-        if (window.capacity() > WINDOW) {
+        if (window.capacity() > MAX_KEPT_BYTES) {
             window = ByteBuffer.allocateDirect(WINDOW);
         }
     }

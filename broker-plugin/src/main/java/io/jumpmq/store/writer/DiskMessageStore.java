@@ -24,23 +24,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The messages of a node on disk. Loops hand over their operations in batches, and four threads work on them: {@link
+ * The messages of a node on disk. Loops hand over their operations in batches, and its threads work on them: {@link
  * StoreWriter} owns the segments and writes; under load {@link StoreFlusher} flushes all that was written with one call
- * and then notifies the queues; a reader runs the tasks of {@link LogReader}; and {@link SegmentFiles} prepares the next file. They
- * wait for each other only when the disk is full.
+ * and then notifies the queues; {@link ReadThreads} run the tasks of {@link LogReader}; and {@link SegmentFiles}
+ * prepares the next file. They wait for each other only when the disk is full.
  */
 public final class DiskMessageStore implements MessageStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
-
-    /** How long a shutdown waits for reads in flight. */
-    private static final long READS_MILLIS = 500;
 
     /** The part of the store's settings that applies to writing and loading messages. */
     public record Options(
@@ -54,7 +50,7 @@ public final class DiskMessageStore implements MessageStore {
     private final WriterContext context;
     private final MessageSegments segments;
     private final long maxUnflushedBytes;
-    private final LogReader reader;
+    private final List<LogReader> readers;
     private final Backups backups;
     private final LostDataMark lostData;
     private final Map<Long, Progress> progressAtStart;
@@ -71,7 +67,7 @@ public final class DiskMessageStore implements MessageStore {
     public DiskMessageStore(
             WriterContext context,
             Options options,
-            SlotReader slots,
+            Supplier<SlotReader> slots,
             LostDataMark lostData,
             Backups backups,
             DiskCounters diskCounters) {
@@ -83,9 +79,12 @@ public final class DiskMessageStore implements MessageStore {
         this.progressAtStart = segments.index().progress().all();
         this.diskCounters = diskCounters;
         DeferredMessages deferred = new DeferredMessages();
-        this.reader = new LogReader(segments, deferred, slots, options.stopsAtDamage, counters, this::ask);
-        ReplicaScan scan = new ReplicaScan(
-                queues, reader, context.reading(), context.nanoTime().getAsLong());
+        this.readers = context.reading().threads().stream()
+                .map(thread -> new LogReader(
+                        segments, deferred, thread, slots.get(), options.stopsAtDamage, counters, this::ask))
+                .toList();
+        ReplicaScan scan =
+                new ReplicaScan(queues, context.reading(), context.nanoTime().getAsLong());
         this.maintenance = new StoreMaintenance(context, queues, scan, options.diskFreeLimitBytes);
         this.flusher = new StoreFlusher(context, options.flushEvery, queues, unflushedBytes, stopped::countDown);
         Supplier<WriteRound> rounds = () -> new WriteRound(segments, deferred, queues, counters);
@@ -133,7 +132,8 @@ public final class DiskMessageStore implements MessageStore {
 
     @Override
     public ReplicaLog open(long queue, Loop ownerLoop, LogListener listener) {
-        QueueLog log = new QueueLog(queue, listener, batcher(ownerLoop), reader);
+        QueueLog log =
+                new QueueLog(queue, listener, batcher(ownerLoop), readers.get(ownerLoop.index() % readers.size()));
         queues.open(log);
         return log;
     }
@@ -173,8 +173,7 @@ public final class DiskMessageStore implements MessageStore {
     }
 
     private void handOver(WriteBatch batch) {
-        unflushedBytes.addAndGet(batch.bytes);
-        writer.take(batch);
+        writer.take(batch, unflushedBytes.addAndGet(batch.bytes));
     }
 
     @Override
@@ -182,7 +181,7 @@ public final class DiskMessageStore implements MessageStore {
         if (writer.isAlive()) {
             return Recovered.NOTHING;
         }
-        segments.index().readPriorities(queue, settings, reader.reader());
+        segments.index().readPriorities(queue, settings, readers.get(0).reader());
         return segments.index().recovered(queue);
     }
 
@@ -251,8 +250,7 @@ public final class DiskMessageStore implements MessageStore {
                 stop(seen);
                 stopped.await();
             }
-            context.reading().shutdown();
-            context.reading().awaitTermination(READS_MILLIS, TimeUnit.MILLISECONDS);
+            context.reading().shutDown();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -16,10 +16,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Answers questions about a log. Each method looks at the index on the writing thread, and returns a task for the reading thread
+ * Answers questions about a log. Each method looks at the index on the writing thread, and returns a task for its reading thread
  * that reads the messages and answers.
  *
  * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
@@ -28,6 +29,7 @@ import java.util.function.Consumer;
 record LogReader(
         MessageSegments segments,
         DeferredMessages deferred,
+        Executor thread,
         SlotReader reader,
         boolean stopsAtDamage,
         StoreCounters counters,
@@ -84,7 +86,7 @@ record LogReader(
             List<Stored> messages = reader.read(unknown).messages();
             writer.accept(round -> {
                 segments.index().prioritize(log.queue, messages);
-                round.read(recover(log, settings, next, receiver));
+                round.read(thread, recover(log, settings, next, receiver));
             });
         };
     }

@@ -20,7 +20,7 @@ final class QueueLog implements ReplicaLog {
     final long queue;
     final LogListener listener;
     private final WriteBatcher outbox;
-    private final LogReader reader;
+    final LogReader reader;
 
     /** Up to which position this queue is durable when what is being written is; -1: no change. For the writing thread. */
     long durableTo = -1;
@@ -83,12 +83,13 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
-        outbox.add(round -> round.read(reader.load(this, from, priorities, maxMessages, maxBytes, ticket)));
+        outbox.add(round ->
+                round.read(reader.thread(), reader.load(this, from, priorities, maxMessages, maxBytes, ticket)));
     }
 
     @Override
     public void load(long[] positions, int maxBytes, int ticket) {
-        outbox.add(round -> round.read(reader.load(this, positions, maxBytes, ticket)));
+        outbox.add(round -> round.read(reader.thread(), reader.load(this, positions, maxBytes, ticket)));
     }
 
     @Override
@@ -98,7 +99,7 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
-        outbox.add(round -> round.read(reader.read(this, from, maxMessages, maxBytes, receiver)));
+        outbox.add(round -> round.read(reader.thread(), reader.read(this, from, maxMessages, maxBytes, receiver)));
     }
 
     @Override
@@ -130,12 +131,12 @@ final class QueueLog implements ReplicaLog {
     public void inventory(Receiver<Inventory> receiver) {
         outbox.add(round -> {
             isReplica = true;
-            round.read(reader.inventory(this, receiver));
+            round.read(reader.thread(), reader.inventory(this, receiver));
         });
     }
 
     @Override
     public void recover(QueueSettings settings, Receiver<Recovered> receiver) {
-        outbox.add(round -> round.read(reader.recover(this, settings, 0, receiver)));
+        outbox.add(round -> round.read(reader.thread(), reader.recover(this, settings, 0, receiver)));
     }
 }

@@ -3,7 +3,6 @@ package io.jumpmq.store.writer;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -20,8 +19,7 @@ final class ReplicaScan {
     private static final int STEP_MESSAGES = 4096;
 
     private final OpenQueues queues;
-    private final LogReader reader;
-    private final Executor reading;
+    private final ReadThreads reading;
 
     private final ArrayDeque<QueueLog> remaining = new ArrayDeque<>();
 
@@ -32,9 +30,8 @@ final class ReplicaScan {
     private long nextStepAt;
     private volatile boolean isReading;
 
-    ReplicaScan(OpenQueues queues, LogReader reader, Executor reading, long nowNanos) {
+    ReplicaScan(OpenQueues queues, ReadThreads reading, long nowNanos) {
         this.queues = queues;
-        this.reader = reader;
         this.reading = reading;
         this.nextPassAt = nowNanos + FIRST_AFTER_NANOS;
         this.nextStepAt = nowNanos;
@@ -58,10 +55,10 @@ final class ReplicaScan {
         int messages = STEP_MESSAGES;
         while (!remaining.isEmpty() && bytes > 0 && messages > 0) {
             QueueLog log = remaining.element();
-            List<Slot> slots = reader.segments().findAll(log.queue, from, messages, bytes);
+            List<Slot> slots = log.reader.segments().findAll(log.queue, from, messages, bytes);
             long end = slots.isEmpty() ? 0 : slots.get(slots.size() - 1).position() + 1;
             if (!slots.isEmpty()) {
-                reading.execute(reader.verify(log, slots));
+                log.reader.thread().execute(log.reader.verify(log, slots));
                 messages -= slots.size();
                 bytes -= slots.stream().mapToInt(Slot::size).sum();
             } else {
@@ -69,6 +66,6 @@ final class ReplicaScan {
             }
             from = end;
         }
-        reading.execute(() -> isReading = false);
+        reading.afterAll(() -> isReading = false);
     }
 }

@@ -77,7 +77,7 @@ final class StoreMaintenance {
         Segment useless = segments.compact();
         if (useless != null) {
             // After the reads that were asked for, and not before its summary is written.
-            context.reading().execute(() -> files.runInOrder(() -> segments.discard(useless)));
+            context.reading().afterAll(() -> files.runInOrder(() -> segments.discard(useless)));
         }
         tellOfDamage();
         check(now);

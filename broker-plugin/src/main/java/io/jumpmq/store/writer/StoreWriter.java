@@ -6,6 +6,7 @@ import io.jumpmq.store.messages.MessageSegments.Commit;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
@@ -30,12 +31,18 @@ final class StoreWriter {
     private static final long FULL_BATCH = 1_000;
 
     /**
-     * What nobody waits for is written by then, or when there is so much of it: deletions, and the note of what was flushed. Most of it
-     * goes with the next message, and costs no flush of its own.
+     * Records that nothing waits for are written after this time: deletions, paged-out messages, a replica's messages
+     * and the note of what was flushed. Most of them share the flush of the next confirm.
      */
     private static final long LAZY_MILLIS = 10;
 
     private static final int MAX_LAZY_ROUNDS = 256;
+
+    /** This many bytes are written and flushed although nothing waits for them. */
+    private static final long LAZY_BYTES = 256 << 10;
+
+    /** While deletions keep arriving, this many writes share a flush. */
+    private static final int WRITES_PER_LAZY_FLUSH = 10;
 
     private final WriterContext context;
     private final DeferredMessages deferred;
@@ -47,7 +54,15 @@ final class StoreWriter {
     private final Thread thread = StoreThread.of(this::run, "write");
     private final Coalescing coalescing = new Coalescing(COALESCING_NANOS, FULL_BATCH);
     private final Coalescing.Source loops = new Coalescing.Source();
-    private volatile Rest rest = Rest.NONE;
+    private final AtomicReference<Rest> rest = new AtomicReference<>(Rest.NONE);
+
+    /** Stays open until it is written. */
+    private WriteRound round;
+
+    /** The last write, until the flusher takes it. */
+    private @Nullable Commit unflushed;
+
+    private int unflushedWrites;
     private int lazyRounds;
     private long lazySince;
     private boolean isAllWritten = true;
@@ -84,6 +99,7 @@ final class StoreWriter {
             StoreMaintenance maintenance) {
         this.context = context;
         this.rounds = rounds;
+        this.round = rounds.get();
         this.deferred = deferred;
         this.flusher = flusher;
         this.maintenance = maintenance;
@@ -99,8 +115,9 @@ final class StoreWriter {
 
     // Any thread.
 
-    void take(WriteBatch work) {
-        post(work, work.isAwaited);
+    /** @param unflushedBytes of all loops, with this batch */
+    void take(WriteBatch work, long unflushedBytes) {
+        post(work, work.isAwaited || (work.bytes > 0 && unflushedBytes >= LAZY_BYTES));
     }
 
     /** Has a request run in the next round. */
@@ -115,11 +132,9 @@ final class StoreWriter {
 
     private void post(Object message, boolean isAwaited) {
         mailbox.offer(message);
-        Rest now = rest;
-        if (now == Rest.LONG || (now == Rest.SHORT && isAwaited)) {
-            synchronized (mailbox) {
-                mailbox.notifyAll();
-            }
+        Rest now = rest.get();
+        if ((now == Rest.LONG || (now == Rest.SHORT && isAwaited)) && rest.compareAndSet(now, Rest.NONE)) {
+            LockSupport.unpark(thread);
         }
     }
 
@@ -153,54 +168,64 @@ final class StoreWriter {
     private void await() {
         boolean isShort = !isAllWritten || !deferred.isEmpty();
         long millis = !deferred.isEmpty() ? STALLED_MILLIS : isShort ? LAZY_MILLIS : IDLE_MILLIS;
-        rest = isShort ? Rest.SHORT : Rest.LONG;
-        synchronized (mailbox) {
-            if (mailbox.isEmpty() && !context.failure().isThere()) {
-                try {
-                    mailbox.wait(millis);
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                    context.failure().fail(e);
-                }
-            }
+        rest.set(isShort ? Rest.SHORT : Rest.LONG);
+        if (mailbox.isEmpty() && !context.failure().isThere()) {
+            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(millis));
         }
-        rest = Rest.NONE;
+        rest.set(Rest.NONE);
+        if (thread.isInterrupted()) {
+            context.failure().fail(new InterruptedException());
+        }
     }
 
     /** Writes what has come. */
     Next writeRound() throws IOException {
-        WriteRound round = rounds.get();
+        long bytesBefore = round.bytes();
         round.resumeDeferred(ROUND_BYTES);
         Object next = mailbox.poll();
-        if (next == null && round.bytes() == 0) {
-            boolean isLazy = !isAllWritten && round.awaited() == 0 && deferred.isEmpty() && !maintenance.isLowOnDisk();
-            if (isLazy && context.nanoTime().getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
-                return Next.WAIT;
-            }
-            // What was flushed last is noted when there is time, so that a later start can tell damage from a torn end.
-            pass(round);
-            maintenance.run();
-            isAllWritten = true;
-            return Next.WAIT;
+        if (next == null && round.bytes() == bytesBefore) {
+            return idle();
         }
-        Stop stop = takeAll(round, next);
-        if (round.awaited() > 0) {
-            coalescing.found(loops, round.awaited());
-        } else if (stop == null && round.bytes() == 0 && lazyRounds < MAX_LAZY_ROUNDS) {
+        Stop stop = takeAll(next);
+        if (stop != null) {
+            end(stop);
+            return Next.STOP;
+        }
+        if (round.isAwaited()) {
+            coalescing.found(loops, round.operations());
+        } else if (round.bytes() < LAZY_BYTES && lazyRounds < MAX_LAZY_ROUNDS) {
             lazyRounds++;
             if (isAllWritten) {
                 beginLazy();
             }
             return Next.GO_ON;
         }
-        if (stop != null) {
-            end(round, stop);
-            return Next.STOP;
-        }
-        pass(round);
+        pass(false);
         maintenance.run();
         beginLazy();
         return Next.GO_ON;
+    }
+
+    /** Writes the records that nothing waits for when they are due, and flushes them once no more arrive. */
+    private Next idle() throws IOException {
+        boolean isLazy = !isAllWritten && !round.isAwaited() && !needsRoom();
+        if (isLazy && context.nanoTime().getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
+            return Next.WAIT;
+        }
+        // What was flushed last is noted when there is time, so that a later start can tell damage from a torn end.
+        isAllWritten = lazyRounds == 0;
+        pass(isAllWritten);
+        maintenance.run();
+        if (isAllWritten) {
+            return Next.WAIT;
+        }
+        beginLazy();
+        return Next.GO_ON;
+    }
+
+    /** Only flushed deletions free disk space. */
+    private boolean needsRoom() {
+        return !deferred.isEmpty() || maintenance.isLowOnDisk();
     }
 
     /** From now on there is something to be written that nobody waits for. */
@@ -209,7 +234,7 @@ final class StoreWriter {
         lazySince = context.nanoTime().getAsLong();
     }
 
-    private @Nullable Stop takeAll(WriteRound round, @Nullable Object first) throws IOException {
+    private @Nullable Stop takeAll(@Nullable Object first) throws IOException {
         Object next = first;
         while (next != null) {
             if (next instanceof WriteBatch work) {
@@ -224,22 +249,36 @@ final class StoreWriter {
         return null;
     }
 
-    private void end(WriteRound round, Stop stop) throws IOException {
+    private void end(Stop stop) throws IOException {
         round.stop();
         if (!context.segments().stop(stop.seen)) {
             LOG.warn("Cannot record a clean shutdown: the disk is full. Recently acknowledged messages will be"
                     + " redelivered after the next start. Free disk space before restarting");
         }
         context.journal().noteFlushed();
-        pass(round);
+        pass(true);
     }
 
-    private void pass(WriteRound round) throws IOException {
+    /** Writes the round and begins the next. A read needs only the write, so it starts no flush. */
+    private void pass(boolean flushesAll) throws IOException {
         lazyRounds = 0;
         Commit commit = context.segments().write();
-        round.loads().forEach(context.reading()::execute);
-        if (commit != null || round.hasResult()) {
-            flusher.take(round.done(commit), mailbox.isEmpty());
+        if (commit != null) {
+            unflushed = commit;
+            unflushedWrites++;
         }
+        round.loads().forEach(Runnable::run);
+        if (round.hasResult() || (unflushed != null && (flushesAll || isFlushDue(unflushed)))) {
+            flusher.take(round.done(unflushed), mailbox.isEmpty());
+            unflushed = null;
+            unflushedWrites = 0;
+        }
+        round = rounds.get();
+    }
+
+    private boolean isFlushDue(Commit written) {
+        return unflushedWrites >= WRITES_PER_LAZY_FLUSH
+                || context.segments().unflushedBytes(written) >= LAZY_BYTES
+                || needsRoom();
     }
 }

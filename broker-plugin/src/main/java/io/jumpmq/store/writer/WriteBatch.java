@@ -29,7 +29,7 @@ final class WriteBatch {
     /** About how much memory it keeps from being freed. */
     long bytes;
 
-    /** Whether somebody waits for it, if only for its memory: nobody does for deletions. */
+    /** Whether it has a request, or a message whose confirm waits. */
     boolean isAwaited;
 
     /** An empty one, with room for so much before it has to grow. */
@@ -56,9 +56,10 @@ final class WriteBatch {
         first[size] = one;
         second[size] = two;
         size++;
-        isAwaited |= thing != null;
+        isAwaited |= kind == REQUEST;
         if (thing instanceof Stored stored) {
             bytes += stored.message().footprint();
+            isAwaited |= kind == APPEND && stored.persistent();
         }
     }
 }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** One round of writing: what loops want of the log goes to the segments, or is deferred. For the writing thread. */
@@ -28,7 +29,7 @@ final class WriteRound {
     private boolean journal;
     private boolean last;
     private long bytes;
-    private int awaited;
+    private int messages;
 
     /** Work for the writing thread. */
     @FunctionalInterface
@@ -48,9 +49,14 @@ final class WriteRound {
         return bytes;
     }
 
-    /** How many things somebody waits for: persistent messages, changes of the catalog, loads. */
-    int awaited() {
-        return awaited;
+    /** Whether a confirm, a change of the catalog, a replica or a read waits for it. */
+    boolean isAwaited() {
+        return journal || !logs.isEmpty() || !flushed.isEmpty() || !loads.isEmpty();
+    }
+
+    /** How many messages and requests it serves. */
+    int operations() {
+        return messages + recorded.size() + flushed.size() + loads.size();
     }
 
     /** Whether somebody is to be told when it is written. */
@@ -58,7 +64,7 @@ final class WriteRound {
         return journal || last || bytes > 0 || !logs.isEmpty() || !flushed.isEmpty();
     }
 
-    /** Messages to be read once it is written. */
+    /** Each starts a read, and must run after the round is written. */
     List<Runnable> loads() {
         return loads;
     }
@@ -72,13 +78,11 @@ final class WriteRound {
     void catalogWritten(Runnable action) {
         journal = true;
         recorded.add(action);
-        awaited++;
     }
 
     /** Runs an action once this round and the catalog's journal are flushed, which is done at once under any setting. */
     void afterFlush(Runnable action) {
         flushed.add(action);
-        awaited++;
     }
 
     /** As {@link #afterFlush}, for all that was asked for so far: also what waits for room. */
@@ -90,10 +94,9 @@ final class WriteRound {
         }
     }
 
-    /** Has the reading thread run a task once this round is written. */
-    void read(Runnable task) {
-        loads.add(task);
-        awaited++;
+    /** Has a reading thread run a task once this round is written. */
+    void read(Executor thread, Runnable task) {
+        loads.add(() -> thread.execute(task));
     }
 
     /** Ignores the table of a deleted queue, which nothing would delete again. */
@@ -207,12 +210,12 @@ final class WriteRound {
 
     private void append(QueueLog log, Stored message) throws IOException {
         segments.append(log.queue, message);
+        messages++;
         counters.appended(message.persistent(), message.message().body().length);
     }
 
     /** With this round, everything persistent of a queue up to a position is durable. */
     private void durableTo(QueueLog log, long position) {
-        awaited++;
         if (log.durableTo < 0) {
             logs.add(log);
         }

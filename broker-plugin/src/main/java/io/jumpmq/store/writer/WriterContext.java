@@ -5,20 +5,18 @@ import io.jumpmq.store.disk.DirectoryGuard;
 import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.messages.MessageSegments;
 import io.jumpmq.store.messages.SegmentFiles;
-import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
 
 /**
  * What the store's threads share.
  *
  * @param journal the catalog's, which is flushed before the messages of its queues
- * @param reading loads messages, one task at a time
  */
 public record WriterContext(
         MessageSegments segments,
         SegmentFiles files,
         CatalogJournal journal,
-        ExecutorService reading,
+        ReadThreads reading,
         DirectoryGuard guard,
         StoreFailure failure,
         LongSupplier nanoTime) {}
