@@ -69,7 +69,7 @@ public final class EventLoops implements AutoCloseable {
             }
         };
         for (EventExecutor executor : group) {
-            Loop loop = new Loop(loops.size(), new NettyLoopThread((EventLoop) executor, clock, onDefect));
+            Loop loop = new Loop(loops.size(), new NettyLoopThread((FairLoop) executor, clock, onDefect));
             loops.add(loop);
             byExecutor.put(executor, loop);
             threads.put(loop, (EventLoop) executor);
@@ -80,7 +80,7 @@ public final class EventLoops implements AutoCloseable {
                 return new FairLoop(this, executor, selectors);
             }
         };
-        EventLoop thread = catalogGroup.next();
+        FairLoop thread = (FairLoop) catalogGroup.next();
         catalogLoop = new Loop(loops.size(), new NettyLoopThread(thread, clock, onDefect));
         byExecutor.put(thread, catalogLoop);
         threads.put(catalogLoop, thread);
@@ -166,10 +166,10 @@ public final class EventLoops implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         for (int hop = 0; hop < hops; hop++) {
             CountDownLatch done = new CountDownLatch(byExecutor.size());
-            // Behind what the thread has to do, then behind what the loop has, and once its turn has handed over what
+            // Behind what the thread has to do, then behind what the loop has, and once its round has handed over what
             // it sent.
             byExecutor.forEach((thread, loop) -> thread.execute(
-                    () -> loop.submit((CountDownLatch latch) -> loop.atTurnEnd(latch::countDown), done)));
+                    () -> loop.submit((CountDownLatch latch) -> loop.atRoundEnd(latch::countDown), done)));
             try {
                 if (!done.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                     return false;

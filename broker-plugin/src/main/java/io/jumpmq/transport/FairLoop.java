@@ -3,6 +3,7 @@ package io.jumpmq.transport;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.SingleThreadIoEventLoop;
+import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 class FairLoop extends SingleThreadIoEventLoop {
     private static final int UNCOUNTED = -1;
 
+    private final ArrayDeque<Runnable> beforePoll = new ArrayDeque<>(1);
     private int tasksLeft;
 
     FairLoop(IoEventLoopGroup group, Executor threads, IoHandlerFactory selectors) {
@@ -22,7 +24,20 @@ class FairLoop extends SingleThreadIoEventLoop {
     /** Netty's call between two polls. Its timeout is the long round that this class replaces. */
     @Override
     protected final boolean runAllTasks(long timeoutNanos) {
-        return runRound();
+        boolean any = runRound();
+        prepareToPoll();
+        return any;
+    }
+
+    /** Runs a task after the others of this round. On the thread that runs this loop. */
+    final void beforePoll(Runnable task) {
+        beforePoll.add(task);
+    }
+
+    void prepareToPoll() {
+        while (!beforePoll.isEmpty()) {
+            beforePoll.remove().run();
+        }
     }
 
     /** Runs one round, and returns whether it had a task. */

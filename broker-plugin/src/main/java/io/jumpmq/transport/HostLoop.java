@@ -84,6 +84,14 @@ final class HostLoop extends SocketLoop {
         return any;
     }
 
+    @Override
+    void prepareToPoll() {
+        super.prepareToPoll();
+        for (int i = 0; i < guests.size(); i++) {
+            guests.get(i).prepareToPoll();
+        }
+    }
+
     private void dismiss() {
         isInviting = false;
         for (GuestLoop guest : guests) {

@@ -2,8 +2,6 @@ package io.jumpmq.transport;
 
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.SteadyClock;
-import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.RejectedExecutionException;
@@ -19,11 +17,11 @@ final class NettyLoopThread implements LoopThread {
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    private final EventLoop eventLoop;
+    private final FairLoop eventLoop;
     private final SteadyClock clock;
     private final Consumer<Throwable> onDefect;
 
-    NettyLoopThread(EventLoop eventLoop, SteadyClock clock, Consumer<Throwable> onDefect) {
+    NettyLoopThread(FairLoop eventLoop, SteadyClock clock, Consumer<Throwable> onDefect) {
         this.eventLoop = eventLoop;
         this.clock = clock;
         this.onDefect = onDefect;
@@ -32,6 +30,11 @@ final class NettyLoopThread implements LoopThread {
     @Override
     public void execute(Runnable task) {
         unlessStopped(() -> eventLoop.execute(task));
+    }
+
+    @Override
+    public void beforePoll(Runnable task) {
+        eventLoop.beforePoll(task);
     }
 
     @Override
@@ -67,8 +70,8 @@ final class NettyLoopThread implements LoopThread {
 
     @Override
     public long busyNanos() {
-        return eventLoop instanceof SingleThreadEventExecutor executor && THREADS.isThreadCpuTimeSupported()
-                ? THREADS.getThreadCpuTime(executor.threadProperties().id())
+        return THREADS.isThreadCpuTimeSupported()
+                ? THREADS.getThreadCpuTime(eventLoop.threadProperties().id())
                 : -1;
     }
 

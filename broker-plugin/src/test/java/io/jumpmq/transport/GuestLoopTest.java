@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.netty.channel.Channel;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;
@@ -83,6 +84,33 @@ class GuestLoopTest {
             }
 
             assertThat(Arrays.mismatch(echo.get(), sent)).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aRoundEndsOnEveryThreadWithoutAnotherEvent() throws Exception {
+        for (boolean shared : List.of(true, false)) {
+            share(shared);
+            assertThat(loops.settle(1, 30_000)).isTrue();
+        }
+    }
+
+    @Test
+    void aSharedThreadEndsTheRoundAfterTheAnswersOfOtherLoops() throws Exception {
+        share(true);
+        Loop host = loops.loops().get(0);
+        List<String> answers = new ArrayList<>();
+        CompletableFuture<List<String>> atRoundEnd = new CompletableFuture<>();
+        try (Socket socket = LoopbackServer.connect(loops.thread(host), accepted, (context, read) -> {
+            ReferenceCountUtil.release(read);
+            host.run(() -> {
+                host.atRoundEnd(() -> atRoundEnd.complete(List.copyOf(answers)));
+                host.send(guest, text -> guest.send(host, answers::add, text), "answer");
+            });
+        })) {
+            socket.getOutputStream().write(1);
+
+            assertThat(atRoundEnd.get()).containsExactly("answer");
         }
     }
 

@@ -1,6 +1,8 @@
 package io.jumpmq.broker.loop;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
@@ -34,12 +36,15 @@ public final class Loop {
     private final AtomicBoolean awake = new AtomicBoolean();
     private final AtomicLong backlog = new AtomicLong();
     private final Runnable turn = this::takeTurn;
+    private final Runnable roundEnd = this::endRound;
 
     /** The batches of this turn, by the target's index. */
     private @Nullable Batch[] outbox = new Batch[2];
 
     private Runnable[] turnEnds = new Runnable[8];
     private int turnEndCount;
+    private final List<Runnable> roundEnds = new ArrayList<>();
+    private boolean isEndingRound;
     private boolean inTurn;
     private long turnMillis;
 
@@ -129,6 +134,30 @@ public final class Loop {
             turnEnds = Arrays.copyOf(turnEnds, turnEndCount * 2);
         }
         turnEnds[turnEndCount++] = action;
+    }
+
+    /**
+     * As {@link #atTurnEnd}, for a round: all turns between two polls of the thread's sockets. Output that many
+     * connections and queues share then takes one system call.
+     */
+    public void atRoundEnd(Runnable action) {
+        if (isEndingRound) {
+            atTurnEnd(action);
+            return;
+        }
+        roundEnds.add(action);
+        if (roundEnds.size() == 1) {
+            thread.beforePoll(roundEnd);
+        }
+    }
+
+    private void endRound() {
+        inTurn = true;
+        isEndingRound = true;
+        roundEnds.forEach(this::atTurnEnd);
+        roundEnds.clear();
+        endTurn();
+        isEndingRound = false;
     }
 
     /** Tells of a defect that left nothing half done, after an error was given to whoever it hit. */

@@ -7,6 +7,11 @@ public interface LoopThread {
     /** Has the thread run {@code task} after what it was given before. Any thread may call this. */
     void execute(Runnable task);
 
+    /** Runs {@code task} before the thread next polls its sockets. To be called on the thread itself. */
+    default void beforePoll(Runnable task) {
+        execute(task);
+    }
+
     /** Has the thread run {@code task} in about {@code delayMillis}. To be called on the thread itself. */
     void schedule(Runnable task, long delayMillis);
 

@@ -281,11 +281,11 @@ final class OriginQueue {
 
     // Checkpoints.
 
-    /** Something was sent that the leader has to make safe. */
+    /** Something was sent that the leader has to make safe. All queues use the same tick, and so share a commit. */
     void checkpointSoon() {
         if (!isCheckpointScheduled) {
             isCheckpointScheduled = true;
-            loop.schedule(
+            loop.scheduleTick(
                     () -> {
                         isCheckpointScheduled = false;
                         checkpoint();

@@ -2,14 +2,14 @@ package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.loop.Loop;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records over a lane in batches, the last of which ends with the loop's turn. Each batch carries its sequence number and
+ * Sends records over a lane in batches, the last of which ends with the loop's round. Each batch carries its sequence number and
  * the receiver's incarnation. A large one is sent in fragments.
  */
 public class BatchWriter {
@@ -22,7 +22,7 @@ public class BatchWriter {
     private final Loop loop;
     private final boolean hasChecksums;
     private final Runnable last;
-    private final Runnable turnEnd = this::onTurnEnd;
+    private final Runnable roundEnd = this::onRoundEnd;
     private @Nullable Lane lane;
     private @Nullable ByteBuf batch;
     private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
@@ -46,7 +46,7 @@ public class BatchWriter {
      * One whose records wait until there is a {@linkplain #open lane}.
      *
      * @param hasChecksums whether each batch ends with a CRC-32C of its records
-     * @param last writes what gathers during a turn, when that ends
+     * @param last writes what gathers during a round, when that ends
      */
     public BatchWriter(Loop loop, boolean hasChecksums, Runnable last) {
         this.hasChecksums = hasChecksums;
@@ -61,17 +61,24 @@ public class BatchWriter {
 
     /** Begins a record: write its fields to the buffer, then call {@link #end}. */
     public ByteBuf begin() {
+        if (!isClosed) {
+            wake();
+        }
+        return beginDeferred();
+    }
+
+    /** As {@link #begin}, for a record that waits for a full batch or the next {@link #wake}. */
+    public ByteBuf beginDeferred() {
         unfinished++;
         if (isClosed) {
             return Unpooled.buffer(); // The record is discarded.
         }
         ByteBuf buffer = batch;
         if (buffer == null) {
-            buffer = PooledByteBufAllocator.DEFAULT.buffer(expectedBytes + FIRST_BYTES);
+            buffer = ByteBufAllocator.DEFAULT.buffer(expectedBytes + FIRST_BYTES);
             buffer.writeZero(Fragments.HEADER_BYTES + HEADER_BYTES);
             batch = buffer;
         }
-        wake();
         return buffer;
     }
 
@@ -79,6 +86,7 @@ public class BatchWriter {
     public void end() {
         unfinished--;
         if (batch != null && batch.readableBytes() >= BATCH_BYTES) {
+            wake();
             send();
         }
     }
@@ -92,15 +100,15 @@ public class BatchWriter {
         }
     }
 
-    /** Something is to be written when the turn ends. */
+    /** Something is to be written when the round ends. */
     public void wake() {
         if (!isDue) {
             isDue = true;
-            loop.atTurnEnd(turnEnd);
+            loop.atRoundEnd(roundEnd);
         }
     }
 
-    private void onTurnEnd() {
+    private void onRoundEnd() {
         last.run();
         isDue = false;
         send();

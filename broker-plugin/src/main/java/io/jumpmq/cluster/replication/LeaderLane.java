@@ -63,6 +63,7 @@ final class LeaderLane implements LaneHandler {
     private long otherBytes;
 
     private boolean isMarkDue;
+    private boolean awaitsCommit;
 
     private record Connection(Lane lane, BatchWriter out, BatchReader in, MessageWriter writer, MessageReader reader) {}
 
@@ -183,8 +184,25 @@ final class LeaderLane implements LaneHandler {
         return bytes;
     }
 
+    /** Messages and their deletions leave with the loop's next commit. */
     private ByteBuf begin(Protocol.Request type, int session) {
-        return Protocol.begin(Objects.requireNonNull(connection).out, type, session);
+        BatchWriter out = Objects.requireNonNull(connection).out;
+        if (type != Protocol.Request.PUT && type != Protocol.Request.DELETE) {
+            return Protocol.begin(out, type, session);
+        }
+        if (!awaitsCommit) {
+            awaitsCommit = true;
+            shared.commits.add(this);
+        }
+        return Protocol.writeHeader(out.beginDeferred(), type, session);
+    }
+
+    /** Sends the records that have waited for a commit. */
+    void commit() {
+        awaitsCommit = false;
+        if (connection != null) {
+            connection.out.wake();
+        }
     }
 
     /** @param bytes about the record's size */
@@ -206,7 +224,7 @@ final class LeaderLane implements LaneHandler {
         return ++sent;
     }
 
-    private void endTurn() {
+    private void endRound() {
         Connection open = connection;
         if (open == null) {
             return;
@@ -227,7 +245,7 @@ final class LeaderLane implements LaneHandler {
 
     @Override
     public void opened(Lane lane) {
-        BatchWriter out = new BatchWriter(shared.loop, true, this::endTurn);
+        BatchWriter out = new BatchWriter(shared.loop, true, this::endRound);
         connection = new Connection(
                 lane,
                 out,

@@ -75,9 +75,13 @@ final class Protocol {
 
     private Protocol() {}
 
-    @SuppressWarnings("EnumOrdinal") // ProtocolTest pins the numbers.
     static ByteBuf begin(BatchWriter out, Enum<?> type, int session) {
-        return out.begin().writeByte(type.ordinal()).writeInt(session);
+        return writeHeader(out.begin(), type, session);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // ProtocolTest pins the numbers.
+    static ByteBuf writeHeader(ByteBuf out, Enum<?> type, int session) {
+        return out.writeByte(type.ordinal()).writeInt(session);
     }
 
     static Request readRequest(ByteBuf in) {

@@ -22,7 +22,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the replicas of one loop share: lanes, the flush at the end of a turn, proposals and a timer. */
+/** What the replicas of one loop share: lanes, commits, proposals and a timer. */
 final class ReplicaLoop {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final long LOG_MILLIS = 10_000;
@@ -44,6 +44,7 @@ final class ReplicaLoop {
     final ReplicationCounters counters;
     final CatchUpRate catchUpRate;
     final TransferLimits limits;
+    final GroupCommit commits;
 
     /** The replicas that have a replica set, by queue id. */
     final Map<Long, LocalReplica> replicas = new HashMap<>();
@@ -59,8 +60,6 @@ final class ReplicaLoop {
 
     private final Map<Destination, LeaderLane> outgoing = new LinkedHashMap<>();
     private final Map<NodeId, Long> loggedSlowMillis = new HashMap<>();
-    private final Runnable endTurn = this::endTurn;
-    private List<Safety> written = new ArrayList<>();
     private List<Proposal> proposals = new ArrayList<>();
     private List<Runnable> reviews = new ArrayList<>();
     private Set<NodeId> unresponsive = Set.of();
@@ -84,6 +83,7 @@ final class ReplicaLoop {
         this.counters = counters;
         this.catchUpRate = catchUpRate;
         this.limits = node.queues().placement().limits();
+        this.commits = new GroupCommit(loop, flushed -> node.store().whenFlushed(loop, flushed));
     }
 
     /** The lane to one of a follower's loops, counted modulo how many it has. */
@@ -132,30 +132,6 @@ final class ReplicaLoop {
     private void sweep() {
         List.copyOf(replicas.values()).forEach(LocalReplica::review);
         loop.schedule(this::sweep, SWEEP_MILLIS);
-    }
-
-    /** Ends a queue's records when this turn ends. One flush serves all queues. */
-    void atTurnEnd(Safety safety) {
-        if (written.isEmpty()) {
-            loop.atTurnEnd(endTurn);
-        }
-        written.add(safety);
-    }
-
-    private void endTurn() {
-        List<Safety> queues = written;
-        written = new ArrayList<>();
-        long nanos = loop.nanoTime();
-        List<Runnable> marked = new ArrayList<>(queues.size());
-        for (Safety queue : queues) {
-            Safety.Mark mark = queue.endTurn(nanos);
-            if (mark != null) {
-                marked.add(() -> queue.flushedHere(mark));
-            }
-        }
-        if (!marked.isEmpty()) {
-            node.store().whenFlushed(loop, () -> marked.forEach(Runnable::run));
-        }
     }
 
     /** Proposes a request to the catalog, in one command with the others of this turn. */

@@ -130,7 +130,7 @@ final class ReplicatingLog implements MessageLog {
         }
     }
 
-    /** Rule 10: ends a turn's records with a step that is higher than all before it, on every replica that has those records. */
+    /** Rule 10: ends a commit's records with a step that is higher than all before it, on every replica that has those records. */
     void saveProgress() {
         if (leadership.isQuorum() && leadership.sessions().length > 0) {
             local.saveProgress(leadership.epoch(), ++step);

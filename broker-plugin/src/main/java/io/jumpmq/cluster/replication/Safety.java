@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a leader's records are safe (rule 1). Each turn that writes something awaited ends with a mark, and each replica
+ * Decides when a leader's records are safe (rule 1). Each commit of something awaited ends with a mark, and each replica
  * reports the last mark that it has flushed.
  */
 final class Safety {
     /**
-     * The end of one turn's records.
+     * The end of one commit's records.
      *
      * @param position of the last persistent message so far
      * @param bytes the size of all messages so far
@@ -25,7 +25,7 @@ final class Safety {
     private final Leadership leadership;
     private final ArrayDeque<Mark> unsafe = new ArrayDeque<>(0);
     private List<Runnable> waiting = List.of();
-    private boolean isTurnEndDue;
+    private boolean awaitsCommit;
     private boolean isMarkDue;
     private long lastMark;
     private long lastAwaited;
@@ -68,19 +68,20 @@ final class Safety {
     void requestMark() {
         isMarkDue = true;
         written();
+        shared.commits.request();
     }
 
-    /** The queue has written to its log in this turn. */
+    /** The queue has written to its log since the last commit. */
     void written() {
-        if (!isTurnEndDue) {
-            isTurnEndDue = true;
-            shared.atTurnEnd(this);
+        if (!awaitsCommit) {
+            awaitsCommit = true;
+            shared.commits.add(this);
         }
     }
 
-    /** Ends this turn's records, on all replicas. Returns their mark, or null if none of them is awaited. */
-    @Nullable Mark endTurn(long nanos) {
-        isTurnEndDue = false;
+    /** Ends a commit's records, on all replicas. Returns their mark, or null if none of them is awaited. */
+    @Nullable Mark commit(long nanos) {
+        awaitsCommit = false;
         leadership.log().saveProgress();
         if (!isMarkDue) {
             return null;

@@ -56,6 +56,17 @@ class LoopTest {
     }
 
     @Test
+    void aRoundEndsAfterAllItsTurnsAndIncludesWhatItsEndAdds() {
+        first.run(() -> first.atRoundEnd(() -> first.atRoundEnd(() -> events.add("added"))));
+        first.run(() -> first.atRoundEnd(() -> events.add("round")));
+        first.run(() -> first.atTurnEnd(() -> events.add("turn")));
+        firstThread.runTasks();
+
+        assertThat(events).containsExactly("turn", "round", "added");
+        assertThat(firstThread.wakeUps).isEqualTo(1);
+    }
+
+    @Test
     void aTurnEndsAfterAFewThousandMessages() {
         for (int batch = 0; batch < 20; batch++) {
             first.run(() -> {

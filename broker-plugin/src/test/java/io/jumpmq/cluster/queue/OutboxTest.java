@@ -93,6 +93,11 @@ class OutboxTest {
         }
     }
 
+    private void inRound(Runnable action) {
+        loop.run(action);
+        node.settle();
+    }
+
     private void write(long subject, byte[] content) {
         outbox.begin(Order.TOUCH, subject).writeBytes(content);
         outbox.end();
@@ -102,7 +107,7 @@ class OutboxTest {
     void whateverTheirSizesRecordsArriveInOrder() {
         SplittableRandom random = new SplittableRandom(7);
         TestLane lane = new TestLane(RECEIVER, 2);
-        loop.run(() -> outbox.open(lane));
+        inRound(() -> outbox.open(lane));
         BatchReader inbox = new BatchReader(RECEIVER);
         List<Integer> sizes = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
@@ -112,7 +117,7 @@ class OutboxTest {
         for (int written = 0; next < sizes.size(); ) {
             int until = Math.min(sizes.size(), written + random.nextInt(10));
             int from = written;
-            loop.run(() -> {
+            inRound(() -> {
                 for (int i = from; i < until; i++) {
                     write(i, new byte[sizes.get(i)]);
                 }
@@ -136,9 +141,9 @@ class OutboxTest {
 
     @Test
     void whatFollowsAGapIsNotTaken() {
-        loop.run(() -> outbox.open(new TestLane(RECEIVER, 9)));
-        loop.run(() -> write(1, new byte[1]));
-        loop.run(() -> write(2, new byte[1]));
+        inRound(() -> outbox.open(new TestLane(RECEIVER, 9)));
+        inRound(() -> write(1, new byte[1]));
+        inRound(() -> write(2, new byte[1]));
         ByteBuf lost = sent.remove();
         BatchReader inbox = new BatchReader(RECEIVER);
         assertThatThrownBy(() -> inbox.receive(sent.element())).hasMessageContaining("expected batch 1, got 2");
@@ -148,9 +153,9 @@ class OutboxTest {
     @Test
     void aChecksumExposesAFlippedBit() {
         BatchWriter checked = new BatchWriter(loop, true, () -> {});
-        loop.run(() -> checked.open(new TestLane(RECEIVER, 9)));
+        inRound(() -> checked.open(new TestLane(RECEIVER, 9)));
         for (int batch = 0; batch < 2; batch++) {
-            loop.run(() -> {
+            inRound(() -> {
                 checked.begin().writeLong(42).writeZero(100);
                 checked.end();
             });
@@ -167,7 +172,7 @@ class OutboxTest {
     void aRecordThatWasNotFinishedEndsTheLaneAndIsNotSent() {
         TestLane lane = new TestLane(RECEIVER, 9);
 
-        loop.run(() -> {
+        inRound(() -> {
             outbox.open(lane);
             outbox.begin(Order.PUBLISH, 1).writeInt(1_000);
             write(2, new byte[1_000]);
@@ -208,7 +213,7 @@ class OutboxTest {
         Message message =
                 new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
         Outbox to = new Outbox(loop, () -> {});
-        loop.run(() -> {
+        inRound(() -> {
             to.open(new TestLane(meant, 1));
             new MessageWriter().write(to.begin(Order.PUBLISH, queue).writeBoolean(false), message);
             to.end();
@@ -227,7 +232,7 @@ class OutboxTest {
         long queue = declare();
         QueuePort port = node.vhost().requireQueue("q").port();
         WatchedFigures figures = new WatchedFigures(loop, outbox, id -> port.figures());
-        loop.run(() -> {
+        inRound(() -> {
             outbox.open(new TestLane(RECEIVER, 100));
             figures.watch(queue);
         });
@@ -236,7 +241,7 @@ class OutboxTest {
 
         Message message =
                 new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
-        loop.run(() -> port.publish(loop, message));
+        inRound(() -> port.publish(loop, message));
         node.advance(5_000);
         assertThat(sent).hasSize(2);
     }
@@ -248,7 +253,7 @@ class OutboxTest {
                 node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), new Visitors());
         BatchReader answers = new BatchReader(RECEIVER);
         node.broker().memory().limit(0);
-        loop.run(() -> {
+        inRound(() -> {
             host.opened(new TestLane(RECEIVER, 9));
             host.received(sent.remove());
         });
@@ -281,7 +286,7 @@ class OutboxTest {
                     new VisitingOrigins(loop),
                     new Visitors());
             if (meant.equals(RECEIVER)) {
-                loop.run(() -> host.received(sent.remove()));
+                inRound(() -> host.received(sent.remove()));
                 node.settle();
                 assertThat(queue.figures().ready()).isEqualTo(1);
             } else {

@@ -1,0 +1,93 @@
+package io.jumpmq.cluster.replication;
+
+import io.jumpmq.broker.loop.Loop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Commits the records of all queues that one loop leads together: one batch for each lane, and one flush on each node.
+ * The next commit begins when this node has flushed the last. Records that nothing waits for, such as the deletions of
+ * acknowledged messages, begin no commit before {@link #MAX_DELAY_MILLIS}.
+ */
+final class GroupCommit {
+    /** No record waits longer for its commit, even if this node's disk stalls. */
+    static final long MAX_DELAY_MILLIS = 10;
+
+    private final Loop loop;
+    private final Consumer<Runnable> flush;
+    private final List<Safety> queues = new ArrayList<>();
+    private final List<LeaderLane> lanes = new ArrayList<>();
+    private int flushesInFlight;
+    private boolean isRequested;
+    private boolean isTimerSet;
+
+    /** @param flush flushes this node's store, and then runs the action on the loop */
+    GroupCommit(Loop loop, Consumer<Runnable> flush) {
+        this.loop = loop;
+        this.flush = flush;
+    }
+
+    /** Includes a queue in the next commit. */
+    void add(Safety queue) {
+        queues.add(queue);
+        setTimer();
+    }
+
+    /** Includes a lane in the next commit. */
+    void add(LeaderLane lane) {
+        lanes.add(lane);
+        setTimer();
+    }
+
+    /** A queue waits for the next commit. */
+    void request() {
+        if (!isRequested) {
+            isRequested = true;
+            commitIfReady();
+        }
+    }
+
+    private void commitIfReady() {
+        if (isRequested && flushesInFlight == 0) {
+            loop.atRoundEnd(this::commit);
+        }
+    }
+
+    private void setTimer() {
+        if (!isTimerSet) {
+            isTimerSet = true;
+            loop.scheduleTick(this::onTimer, MAX_DELAY_MILLIS);
+        }
+    }
+
+    private void onTimer() {
+        isTimerSet = false;
+        loop.atRoundEnd(this::commit);
+    }
+
+    private void commit() {
+        isRequested = false;
+        long nanos = loop.nanoTime();
+        List<Runnable> marked = new ArrayList<>(queues.size());
+        for (Safety queue : queues) {
+            Safety.Mark mark = queue.commit(nanos);
+            if (mark != null) {
+                marked.add(() -> queue.flushedHere(mark));
+            }
+        }
+        queues.clear();
+        lanes.forEach(LeaderLane::commit);
+        lanes.clear();
+        if (!marked.isEmpty()) {
+            flushesInFlight++;
+            flush.accept(() -> flushed(marked));
+        }
+    }
+
+    private void flushed(List<Runnable> marked) {
+        flushesInFlight--;
+        commitIfReady();
+        marked.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,73 @@
+package io.jumpmq.cluster.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.port.Settlement;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Which records share a commit. No time passes unless a test says so. */
+class GroupCommitTest extends ThreeReplicas {
+    private long commits() {
+        return a.shared.counters.commits.sum();
+    }
+
+    /** How many messages a replica's log holds, flushed or not. */
+    private static long stored(ReplicaUnderTest one) {
+        List<Long> count = new ArrayList<>();
+        one.run(() -> one.replica.log().inventory(all -> count.add(all.live().getLongCardinality())));
+        return count.get(0);
+    }
+
+    @Test
+    void aPublisherThatAwaitsEachConfirmWaitsForNoTimer() {
+        for (String body : List.of("1", "2", "3")) {
+            a.publish(body);
+            assertThat(a.confirmed).endsWith(body);
+        }
+    }
+
+    @Test
+    void messagesThatArriveDuringAFlushShareTheNextCommit() {
+        long before = commits();
+        a.store.holdFlushes(true);
+        a.publish("1", "2", "3", "4");
+        assertThat(stored(b)).isEqualTo(1);
+
+        a.store.holdFlushes(false);
+        a.node.settle();
+        assertThat(a.confirmed).containsExactly("1", "2", "3", "4");
+        assertThat(commits() - before).isEqualTo(2);
+    }
+
+    @Test
+    void followersGetMessagesWhileTheLeadersDiskStalls() {
+        a.store.holdFlushes(true);
+        a.publish("1", "2");
+        a.node.advance(GroupCommit.MAX_DELAY_MILLIS);
+
+        assertThat(b.flushed()).containsExactly("1", "2");
+        assertThat(a.confirmed).isEmpty();
+    }
+
+    @Test
+    void anAcknowledgementSharesTheNextMessagesFlush() {
+        a.publish("1");
+        a.take(Settlement.ACK);
+        assertThat(stored(b)).isEqualTo(1);
+
+        a.publish("2");
+        assertThat(b.flushed()).containsExactly("2");
+    }
+
+    @Test
+    void theLastAcknowledgementIsSentAfterTheDelay() {
+        a.publish("1");
+        pass(100);
+        a.take(Settlement.ACK);
+        a.node.advance(GroupCommit.MAX_DELAY_MILLIS);
+
+        assertThat(stored(b)).isZero();
+    }
+}
