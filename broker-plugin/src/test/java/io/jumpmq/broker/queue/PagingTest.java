@@ -317,6 +317,39 @@ class PagingTest {
         assertThat(log.kept).as("what the log still has").isEmpty();
     }
 
+    /** Publishes ten messages of 1 MiB, and returns how many stay in memory. */
+    private static int heldOfTenLarge(MessageQueue target, boolean persistent) {
+        Message large = new Message("", new byte[0], message(0, persistent).header(), new byte[1 << 20]);
+        IntStream.range(0, 10).forEach(i -> target.publish(large, null, NOW));
+        return target.statistics().heldMessages();
+    }
+
+    @Test
+    void aQueueThatOnlyGrowsKeepsJustItsHeadInMemory() {
+        assertThat(heldOfTenLarge(queue, true)).isEqualTo(2);
+        for (long position = 0; position < 10; position++) {
+            assertThat(queue.awaitsLoad(false, NOW)).isEqualTo(position >= 2);
+            log.answerAll();
+            assertThat(Objects.requireNonNull(queue.get(true, NOW)).position()).isEqualTo(position);
+        }
+        assertThat(log.read).isEqualTo(8);
+    }
+
+    @Test
+    void messagesStayInMemoryIfTheyAreNotStoredOrMayLeaveSoon() {
+        assertThat(heldOfTenLarge(queue(Rules.plain().durable().settings()), false))
+                .as("transient")
+                .isEqualTo(10);
+        assertThat(heldOfTenLarge(queue(Rules.plain().durable().maxLength(99).settings()), true))
+                .as("limited")
+                .isEqualTo(10);
+        assertThat(heldOfTenLarge(queue(Rules.plain().durable().messageTtl(99).settings()), true))
+                .as("expiring")
+                .isEqualTo(10);
+        queue.add(consumer(1), NOW);
+        assertThat(heldOfTenLarge(queue, true)).as("consumed").isEqualTo(10);
+    }
+
     @Test
     void newMessagesStayInMemoryOnlyBehindAShortPagedOutStretch() {
         output.keepBytes = 10L * Message.OVERHEAD_BYTES;

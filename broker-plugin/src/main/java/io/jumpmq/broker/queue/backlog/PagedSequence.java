@@ -160,8 +160,7 @@ public final class PagedSequence {
     /** Published messages in front of it are treated as if they had left and returned. */
     private @Nullable QueueEntry removeHeld(long position) {
         while (!published.isEmpty() && published.head().position() <= position) {
-            QueueEntry entry = published.take();
-            countHeld(-1, entry);
+            QueueEntry entry = takePublished();
             passed(entry);
             positions.closeTail();
             if (entry.position() == position) {
@@ -271,11 +270,25 @@ public final class PagedSequence {
         }
     }
 
+    /** Pages out the published messages behind the first {@code headBytes}. Loaded and returned messages stay. */
+    void pageOutTail(long headBytes) {
+        if (heldBytes > headBytes) {
+            while (pager.count() == 0 && insertedBytes <= headBytes && !published.isEmpty()) {
+                hold(takePublished());
+            }
+            pageOutPublished();
+        }
+    }
+
+    private QueueEntry takePublished() {
+        QueueEntry entry = published.take();
+        countHeld(-1, entry);
+        return entry;
+    }
+
     private void pageOutPublished() {
         while (!published.isEmpty()) {
-            QueueEntry entry = published.take();
-            countHeld(-1, entry);
-            pageOut(entry);
+            pageOut(takePublished());
         }
     }
 

@@ -300,6 +300,14 @@ public final class PriorityBacklog implements Backlog {
         }
     }
 
+    /** See {@link PagedSequence#pageOutTail}. */
+    public void pageOutTail(long headBytes) {
+        long share = share(headBytes);
+        for (PagedSequence sequence : sequences) {
+            sequence.pageOutTail(share);
+        }
+    }
+
     @Override
     public void resume() {
         sequences.forEach(PagedSequence::resume);

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each message. */
 public final class HeadFeed implements Feed {
+    /** Supplies a new consumer until the first load arrives. */
+    private static final long HEAD_BYTES = 2L * Pager.MAX_LOAD_BYTES;
+
     private final PriorityBacklog ready;
     private final Consumers consumers;
     private final UnackedMessages unacked;
@@ -111,6 +114,20 @@ public final class HeadFeed implements Feed {
     @Override
     public void followUp(Deliveries deliveries, long nowMillis) {
         readAhead(false);
+        if (ready.lagBytes() > HEAD_BYTES && isOnlyGrowing() && isAllStored()) {
+            ready.pageOutTail(HEAD_BYTES); // Copies in memory would only make the collector pause all queues.
+        }
+    }
+
+    /** Whether no consumer, length limit or expiry will remove the head. */
+    private boolean isOnlyGrowing() {
+        return consumers.count() == 0
+                && !limits.requireDrop(Long.MAX_VALUE, Long.MAX_VALUE)
+                && nextDeadline() == QueueEntry.NEVER;
+    }
+
+    private boolean isAllStored() {
+        return storage.log().loads() && storage.persistent.count >= ready.count();
     }
 
     @Override
