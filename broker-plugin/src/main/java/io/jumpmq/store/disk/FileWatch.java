@@ -45,16 +45,19 @@ public final class FileWatch {
 
     /** As {@link FileKey#require}. */
     public synchronized void check() throws IOException {
-        Object version = directoryVersion.get();
-        long now = nanoTime.getAsLong();
-        if (version == null || !version.equals(seen)) {
-            seen = version;
-            seenSinceNanos = now;
-            isVerified = false;
+        boolean isUnchanged = false;
+        if (seen == null || nanoTime.getAsLong() - seenSinceNanos > TIMESTAMP_RESOLUTION_NANOS) {
+            Object version = directoryVersion.get();
+            isUnchanged = version != null && version.equals(seen);
+            if (!isUnchanged) {
+                seen = version;
+                seenSinceNanos = nanoTime.getAsLong();
+                isVerified = false;
+            }
         }
         if (!isVerified) {
             key.require(file);
-            isVerified = now - seenSinceNanos > TIMESTAMP_RESOLUTION_NANOS;
+            isVerified = isUnchanged;
         }
     }
 
