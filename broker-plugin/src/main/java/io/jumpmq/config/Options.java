@@ -238,7 +238,7 @@ public final class Options {
             true,
             "true: a persistent message in a classic queue may wait up to 45 ms for its consumer's acknowledgement, which"
                     + " avoids the write; it is confirmed once it is acknowledged or on disk. false: every"
-                    + " persistent message is written immediately.");
+                    + " persistent message is written immediately. From 256 kB on, the limit is 105 ms.");
     public static final Option<String> STORE_ON_DAMAGE = new Option<>(
             "jumpmq.store.on_damage",
             Kind.choice("quarantine", "stop"),

@@ -116,8 +116,8 @@ class LauncherOptionsTest {
     @CsvSource({
         SERIAL + ", G1",
         "-XX:-UseG1GC, G1",
-        "-Xmn1g, MaxNewSize",
-        "-XX:NewRatio=3, MaxNewSize",
+        "-Xmn1g, NewSize",
+        "-XX:NewRatio=3, NewSize",
         "-XX:MaxGCPauseMillis=10, MaxGCPauseMillis"
     })
     void theUsersOptionsWinOnALargeMachine(String option, String omitted) throws Exception {

@@ -53,7 +53,9 @@ public final class QueueRegistry {
             BrokerCounters counters,
             QueuePlacement placement) {
         this.placement = placement;
-        this.writeBehinds = loops.stream().map(WriteBehind::new).toList();
+        this.writeBehinds = loops.stream()
+                .map(loop -> new WriteBehind(loop, memory.limitBytes() / loops.size()))
+                .toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
         placement.attach(context);
     }

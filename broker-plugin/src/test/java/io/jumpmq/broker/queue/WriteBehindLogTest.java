@@ -43,7 +43,7 @@ class WriteBehindLogTest {
             return true;
         }
     };
-    private final WriteBehind shared = new WriteBehind(new Loop(0, new Clock()));
+    private final WriteBehind shared = new WriteBehind(new Loop(0, new Clock()), 0);
     private final WriteBehindLog log = new WriteBehindLog(disk, shared);
     private final QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum(), log);
     private final QueueConsumer consumer = test.consume("c", 0);
@@ -243,7 +243,7 @@ class WriteBehindLogTest {
     @Test
     void noMoreIsHeldThanMemoryAllows() {
         learn(0, 0);
-        String half = "x".repeat((int) WriteBehind.MAX_BYTES / 2);
+        String half = "x".repeat((int) WriteBehind.MIN_BYTES / 2);
         acknowledge(publish(half, MANY));
         publish(half, MANY);
         assertThat(disk.records.size()).isZero();
@@ -251,6 +251,21 @@ class WriteBehindLogTest {
         publish(half, MANY);
 
         assertThat(disk.records.size()).isEqualTo(2);
+    }
+
+    @Test
+    void largeMessagesWaitLongerButOnlyWithSeveralUnconfirmed() {
+        String large = "x".repeat(1 << 20);
+        learn(30, 0);
+        publish("small", MANY);
+        publish(large, 1);
+        assertThat(disk.records.size()).isEqualTo(2);
+
+        publish(large, 16);
+        pass(95);
+        assertThat(disk.records.size()).isEqualTo(2);
+        pass(WriteBehind.TICK_MILLIS);
+        assertThat(disk.records.size()).isEqualTo(3);
     }
 
     @Test

@@ -12,11 +12,15 @@ import java.util.List;
  * memory, and one timer. Belongs to the loop. Times are those of {@link Loop#nanoTime}.
  */
 public final class WriteBehind {
-    /** Nothing is held back for longer than this, and a tick. */
+    /** A small message is held back for at most this long, and a tick. */
     static final long MAX_HOLD_NANOS = MILLISECONDS.toNanos(40);
 
     public static final long TICK_MILLIS = 5;
-    public static final long MAX_BYTES = 4 << 20;
+
+    // Within these bounds, all loops together hold back a sixteenth of the memory for messages.
+    public static final long MIN_BYTES = 4 << 20;
+    private static final long MAX_BYTES = 32 << 20;
+    private static final int MEMORY_DIVISOR = 16;
 
     /** A disk that is spared everything tells nothing of its speed: it gets a message so often. */
     static final long DISK_SAMPLE_NANOS = MILLISECONDS.toNanos(250);
@@ -24,19 +28,28 @@ public final class WriteBehind {
     /** Who may wait so long for each message that he has under way can still publish 40,000 a second (Little's law). */
     private static final long NANOS_PER_UNCONFIRMED = MICROSECONDS.toNanos(25);
 
+    /** The same for large messages: their publisher can still send 250 MB a second. */
+    private static final long NANOS_PER_UNCONFIRMED_BYTE = 4;
+
+    /** Messages from this size on wait longer behind each other in a consumer's socket. */
+    private static final int LARGE_BYTES = 256 << 10;
+
+    private static final long MAX_LARGE_HOLD_NANOS = MILLISECONDS.toNanos(100);
+
     /** The newest sample is one part in so many of the mean. */
     private static final int SMOOTHING = 4;
 
     private final Loop loop;
     private final List<WriteBehindLog> watched = new ArrayList<>();
-    private volatile long maxBytes = MAX_BYTES;
+    private volatile long maxBytes;
     private long heldBytes;
     private long diskNanos;
     private long writtenAt;
 
-    /** One that holds nothing back yet. */
-    public WriteBehind(Loop loop) {
+    /** @param memoryBytes the loop's share of the memory for messages */
+    public WriteBehind(Loop loop, long memoryBytes) {
         this.loop = loop;
+        this.maxBytes = Math.max(MIN_BYTES, Math.min(MAX_BYTES, memoryBytes / MEMORY_DIVISOR));
     }
 
     /** Nothing is held back from now on. Any thread. */
@@ -49,8 +62,14 @@ public final class WriteBehind {
     }
 
     /** How long consumers may take on average if a publisher with so many unconfirmed messages is to wait for them. */
-    long patienceNanos(int unconfirmed) {
-        return Math.min(MAX_HOLD_NANOS / 2, 2 * diskNanos + unconfirmed * NANOS_PER_UNCONFIRMED);
+    long patienceNanos(int unconfirmed, int bytes) {
+        long each = Math.max(NANOS_PER_UNCONFIRMED, bytes * NANOS_PER_UNCONFIRMED_BYTE);
+        return Math.min(maxHoldNanos(bytes) / 2, 2 * diskNanos + unconfirmed * each);
+    }
+
+    /** A message of this size that stays so long shows that consumers have stalled. */
+    static long maxHoldNanos(int bytes) {
+        return bytes < LARGE_BYTES ? MAX_HOLD_NANOS : MAX_LARGE_HOLD_NANOS;
     }
 
     /** Whether so many bytes more may be held back; if so, they count until they are {@linkplain #release released}. */

@@ -32,6 +32,9 @@ public final class WriteBehindLog implements MessageLog {
     /** How long messages stay in the queue, on average. */
     private long stayNanos = NONE;
 
+    /** Consumers have stalled if the timed message stays so long. */
+    private long stallNanos;
+
     private boolean isWatched;
     private boolean isStopped;
 
@@ -75,8 +78,8 @@ public final class WriteBehindLog implements MessageLog {
         }
         long now = shared.now();
         timeStay(entry, now);
-        long patience = shared.patienceNanos(unconfirmed);
         int bytes = entry.message().footprint();
+        long patience = shared.patienceNanos(unconfirmed, bytes);
         if (stayNanos != NONE && stayNanos <= patience && shared.reserve(bytes, now)) {
             hold(new Held(entry, bytes, now + 2 * patience));
             return false;
@@ -89,18 +92,19 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     private void timeStay(QueueEntry entry, long now) {
-        if (untilGone.isOut() && now - untilGone.startedAt >= WriteBehind.MAX_HOLD_NANOS) {
+        if (untilGone.isOut() && now - untilGone.startedAt >= stallNanos) {
             stayed(untilGone.stop(now));
         }
         if (!untilGone.isOut()) {
             untilGone.start(entry, now);
+            stallNanos = WriteBehind.maxHoldNanos(entry.footprint());
         }
     }
 
     /** Consumers that stall are given up at once, and win their credit back by degrees. */
     private void stayed(long nanos) {
-        if (stayNanos == NONE || nanos >= WriteBehind.MAX_HOLD_NANOS) {
-            stayNanos = Math.min(nanos, WriteBehind.MAX_HOLD_NANOS);
+        if (stayNanos == NONE || nanos >= stallNanos) {
+            stayNanos = Math.min(nanos, stallNanos);
         } else {
             stayNanos += (nanos - stayNanos) / SMOOTHING;
         }
