@@ -22,7 +22,8 @@ done
 set -o pipefail
 
 members=(java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN
-    -cp "$root/broker-plugin/target/jumpmq.jar" "$root/stats-tests/src/bench/java/io/jumpmq/bench/ElasticMembers.java")
+    -XX:TieredStopAtLevel=1 -cp "$root/broker-plugin/target/jumpmq.jar"
+    "$root/stats-tests/src/bench/java/io/jumpmq/bench/ElasticMembers.java")
 
 # measure NODE NAME PERF-OPTION…: appends the messages received per second, and the node's CPU for each in µs, to the file NAME.
 measure() {
@@ -32,6 +33,7 @@ measure() {
     received=$("$jumpmq" perf -h "$(uri "$node")" --format json --durable -f persistent -s 1000 -x 2 -c 1000 -q 500 \
         -K --routing-key-cache-size "$keys" -z "$seconds" "$@" | tr -d ' \n' | sed -E 's/.*"received":([0-9]+).*/\1/')
     awk "BEGIN { print $received / $seconds, 1000 * ($(cpu "$node") - $before) / $received }" >>"$folder/$name"
+    echo "$SECONDS s, $name: $(tail -n 1 "$folder/$name")" >&2
 }
 
 # spread EXPRESSION NAME…: the median over the rounds, then the lowest and the highest. Each file gives two columns.
@@ -67,8 +69,8 @@ load() {
             measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 --queue-args "x-elastic=true,x-balance=$1" ;;
         ring) measure "$alone" "$2" -t x-consistent-hash -e "$name" --queue-pattern "$name-%d" --queue-pattern-to 48 -y 48 ;;
         stalled) measure "$second" "$2" -p -e stall -u stall -y 11 ;;
-        parked-few) measure "$second" "$2" -p -e parked -u parked -y 12 ;;
-        parked-many) measure "$third" "$2" -p -e parked -u parked -y 12 ;;
+        parked-few) measure "$second" "$2" -p -e park -u park -y 12 ;;
+        parked-many) measure "$third" "$2" -p -e park -u park -y 12 ;;
     esac
 }
 
@@ -126,7 +128,10 @@ third=6
 park() {
     rm -rf "${folder:?}/n$1"
     alone=$1 JUMPMQ_JAVA_OPTS=-Xmx512m begin_alone
-    "${members[@]}" parked "$(uri "$1")" "$keys" 1000000 "${backlog[1]}" "$2"
+    "${members[@]}" park "$(uri "$1")" "$keys" "$2"
+    "$jumpmq" perf -h "$(uri "$1")" -p -e park -y 0 -f persistent -c 5000 -s "${backlog[1]}" -C 1000000 \
+        -K --routing-key-cache-size "$2" >/dev/null
+    "${members[@]}" pass "$(uri "$1")" "$keys" "$2"
 }
 
 # The parked keys go on receiving messages, whose cost counts towards the delivered ones.

@@ -23,7 +23,8 @@ import java.util.stream.IntStream;
  * movement URI KEYS                    which keys move when members join, leave and restart
  * stall    URI KEYS BACKLOG BYTES      gives one of 12 members a backlog, and stays connected without acknowledging
  * reassign URI KEYS BACKLOG BYTES MEMBERS   the time that a join and a leave take, without and with a backlog
- * parked   URI KEYS BACKLOG BYTES PARKED    parks keys, with a backlog behind them, and checks that all others flow
+ * park     URI KEYS PARKED             parks the first keys
+ * pass     URI KEYS PARKED             checks that all other keys pass those, in the queue of park
  * </pre>
  */
 @SuppressWarnings("SystemOut") // A program for people.
@@ -53,7 +54,7 @@ public final class ElasticMembers {
         control = connection.createChannel();
         control.confirmSelect();
         control.exchangeDeclare(name, "fanout", true);
-        control.queueDeclare(name, true, false, false, name.equals("parked") ? RETRYING : Map.of("x-elastic", true));
+        control.queueDeclare(name, true, false, false, name.equals("park") ? RETRYING : Map.of("x-elastic", true));
         control.queueBind(name, name, "");
     }
 
@@ -64,12 +65,14 @@ public final class ElasticMembers {
         int[] sizes =
                 Arrays.stream(arguments).skip(2).mapToInt(Integer::parseInt).toArray();
         try (Connection connection = factory.newConnection()) {
-            ElasticMembers queue = new ElasticMembers(connection, arguments[0], sizes[0]);
+            String name = arguments[0].equals("pass") ? "park" : arguments[0];
+            ElasticMembers queue = new ElasticMembers(connection, name, sizes[0]);
             switch (arguments[0]) {
                 case "movement" -> queue.movement();
                 case "stall" -> queue.stall(sizes[1], sizes[2]);
                 case "reassign" -> queue.reassign(sizes[1], sizes[2], sizes[3]);
-                case "parked" -> queue.park(sizes[1], sizes[2], sizes[3]);
+                case "park" -> queue.park(sizes[1]);
+                case "pass" -> queue.pass(sizes[1]);
                 default -> throw new IllegalArgumentException("unknown part " + arguments[0]);
             }
         }
@@ -128,13 +131,21 @@ public final class ElasticMembers {
         TimeUnit.HOURS.sleep(1); // The script ends this process.
     }
 
-    private void park(int backlog, int bytes, int count) throws Exception {
-        int[] parked = IntStream.range(0, count).toArray();
-        publish(parked, count, bytes);
-        for (int i = 0; i < count; i++) {
-            control.basicNack(control.basicGet(name, false).getEnvelope().getDeliveryTag(), false, true);
-        }
-        publish(parked, backlog, bytes);
+    private void park(int count) throws Exception {
+        Channel failing = open();
+        failing.basicConsume(
+                name,
+                false,
+                (tag, delivery) -> {
+                    failing.basicNack(delivery.getEnvelope().getDeliveryTag(), false, true);
+                    arrivals.release();
+                },
+                tag -> {});
+        roundTrip(IntStream.range(0, count).toArray());
+        failing.close();
+    }
+
+    private void pass(int count) throws Exception {
         join(0, false);
         roundTrip(IntStream.range(count, owners.length).toArray());
         print(
