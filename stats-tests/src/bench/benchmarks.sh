@@ -10,13 +10,17 @@
 #     render        measures nothing
 #   These parts keep their output in results/PART.txt:
 #     elastic, replica, routers, ordered, delayed, deduplication, ring
+#     soak          three nodes under churn; fails unless their memory, descriptors, threads and disk level off
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
 #   BASELINE           another launcher for single and tls; the comparison is printed, not published
-#   ROUNDS             default 5
-#   DURATION           the measured seconds of a load (default 4); smaller values also shorten warm-ups and counts
-#   BACKLOG            the messages in the backlog of single (default 1000000)
+#   ROUNDS             default 3
+#   WARM_UP            the seconds of a broker's first load (default 60)
+#   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
+#   BACKLOG            the messages in the backlog of single (default 100000)
+#   MINUTES            the length of soak (default 60)
+#   BASE               the first port to use (default 27200)
 #   OUTPUT             the directory for the page and results/ (default: stats-tests); choose another for a trial
 #   PERF_TEST_LIB      a directory with the jars of PerfTest (default: Maven fetches them)
 #   REPLICA_DIRECTORY  an empty directory on another disk, for replica
@@ -49,6 +53,10 @@ script() {
         ordered) for nodes in 1 3; do NODES=$nodes "$here/ordered.sh"; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
         deduplication) "$here/deduplication.sh" ;;
+        soak)
+            JUMPMQ_JAVA_OPTS="-XX:NativeMemoryTracking=summary ${JUMPMQ_JAVA_OPTS:-}" \
+                driver -XX:TieredStopAtLevel=1 io.jumpmq.bench.soak.Soak
+            ;;
         ring)
             jmh "RouteBenchmark.(route|bucket) -f 1 -wi 2 -prof gc"
             jmh "RouteBenchmark.guavaBucket -f 1 -wi 2 -p algorithm=jump"
@@ -57,8 +65,8 @@ script() {
     esac
 }
 
-# suite [PART...]: compiles and runs io.jumpmq.bench.suite.
-suite() {
+# driver [JAVA_OPTION...] CLASS [PART...]: compiles the Java driver, and runs one of its programs.
+driver() {
     local libraries=${PERF_TEST_LIB:-$root/stats-tests/target/perf-test}
     if [ ! -d "$libraries" ]; then
         mvn -B -q -f "$here/perf-test.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
@@ -69,18 +77,19 @@ suite() {
     trap 'rm -rf "$SCRATCH"' EXIT
     # The pattern leaves out package-info.java, whose annotations PerfTest does not bring.
     javac -J-XX:TieredStopAtLevel=1 -proc:none -encoding UTF-8 -cp "$libraries/*" -d "$SCRATCH/classes" \
-        "$here"/java/io/jumpmq/bench/{report,suite}/[[:upper:]]*.java
-    if [ $# -gt 0 ]; then
+        "$here"/java/io/jumpmq/bench/{report,suite,soak}/[[:upper:]]*.java
+    if [ $# -gt 1 ]; then
         # A launcher builds its jar and its class archives at first use.
         for launcher in "$JUMPMQ" ${BASELINE:+"$BASELINE"}; do "$launcher" --version >/dev/null; done
     fi
     ulimit -n "$(ulimit -Hn)"
     # With a trap, the shell waits until an interrupted suite has written the page.
     trap : INT TERM
-    ROUNDS=${ROUNDS:-5} DURATION=${DURATION:-4} BACKLOG=${BACKLOG:-1000000} \
+    ROUNDS=${ROUNDS:-3} WARM_UP=${WARM_UP:-60} DURATION=${DURATION:-3} BACKLOG=${BACKLOG:-100000} \
+        MINUTES=${MINUTES:-60} BASE=${BASE:-27200} \
         java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
         -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
-        -cp "$SCRATCH/classes:$libraries/*" io.jumpmq.bench.suite.Benchmarks "$@"
+        -cp "$SCRATCH/classes:$libraries/*" "$@"
 }
 
 [ $# -gt 0 ] || usage
@@ -89,7 +98,7 @@ scripted=()
 for part; do
     case $part in
         single | tls | quorum | scale) measured+=("$part") ;;
-        elastic | replica | routers | ordered | delayed | deduplication | ring) scripted+=("$part") ;;
+        elastic | replica | routers | ordered | delayed | deduplication | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;
     esac
@@ -97,7 +106,7 @@ done
 
 mkdir -p "$OUTPUT/results"
 [ -f "$OUTPUT/BENCHMARKS.md" ] || cp "$root/stats-tests/BENCHMARKS.md" "$OUTPUT"
-[ ${#scripted[@]} -eq $# ] || suite "${measured[@]}"
+[ ${#scripted[@]} -eq $# ] || driver io.jumpmq.bench.suite.Benchmarks "${measured[@]}"
 for part in "${scripted[@]}"; do
     script "$part" | tee "$OUTPUT/results/$part.txt"
 done

@@ -9,6 +9,8 @@ public enum Figure {
     DELETIONS("deleted per second", true),
     MEDIAN_LATENCY("median latency, µs", false),
     P99_LATENCY("p99 latency, µs", false),
+    MEDIAN_CONFIRM("median confirm, µs", false),
+    P99_CONFIRM("p99 confirm, µs", false),
     PAUSE("pause, ms", false),
     RESIDENT("resident, MB", false);
 

@@ -14,8 +14,13 @@ public final class Numbers {
         return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
     }
 
+    /** The value below which this share of the values lies. */
+    public static double quantile(List<Double> values, double share) {
+        return values.stream().sorted().toList().get((int) (values.size() * share));
+    }
+
     /** Rounds to three significant digits. */
-    static String format(double value) {
+    public static String format(double value) {
         BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros();
         return String.format(Locale.ROOT, "%,." + Math.max(0, rounded.scale()) + "f", rounded);
     }

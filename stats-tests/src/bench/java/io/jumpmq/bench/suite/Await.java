@@ -5,12 +5,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 
 /** Polls a condition. */
-final class Await {
+public final class Await {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     private Await() {}
 
-    static void until(String what, Callable<Boolean> condition) throws Exception {
+    public static void until(String what, Callable<Boolean> condition) throws Exception {
         long start = System.nanoTime();
         while (!condition.call()) {
             if (System.nanoTime() - start > LIMIT.toNanos()) {

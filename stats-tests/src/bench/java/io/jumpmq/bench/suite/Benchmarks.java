@@ -22,19 +22,14 @@ public final class Benchmarks {
             Part part = Part.valueOf(argument.toUpperCase(Locale.ROOT));
             recorders.put(part, new Recorder(part.file(), conditions(part)));
         }
-        int rounds = Settings.rounds();
         PrintStream console = System.out;
         System.setOut(new PrintStream(OutputStream.nullOutputStream())); // PerfTest announces each of its consumers.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> finish(recorders.values(), console)));
 
         for (Map.Entry<Part, Recorder> entry : recorders.entrySet()) {
-            for (int number = 1; number <= rounds; number++) {
-                long start = System.nanoTime();
-                entry.getKey().measure(new Round(number, entry.getValue()));
-                System.err.printf(
-                        "%s: round %d of %d took %.0f s%n",
-                        entry.getKey().id(), number, rounds, (System.nanoTime() - start) / 1e9);
-            }
+            long start = System.nanoTime();
+            entry.getKey().measure(entry.getValue());
+            System.err.printf("%s took %.0f s%n", entry.getKey().id(), (System.nanoTime() - start) / 1e9);
         }
         System.exit(recorders.values().stream().anyMatch(Recorder::hasFailures) ? 1 : 0);
     }
@@ -45,14 +40,10 @@ public final class Benchmarks {
             Publication.write(console);
         } catch (IOException | RuntimeException e) {
             System.err.println("cannot write the page: " + e);
-            killChildren();
+            Commands.killChildren();
             Runtime.getRuntime().halt(1);
         }
-        killChildren();
-    }
-
-    private static void killChildren() {
-        ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+        Commands.killChildren();
     }
 
     private static String conditions(Part part) throws IOException {
@@ -62,7 +53,8 @@ public final class Benchmarks {
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
         return String.format(
-                "%d s per load; %d cores of %s; JDK %s;%s %s.",
+                "%d s of warm-up; %d s per load; %d cores of %s; JDK %s;%s %s.",
+                Settings.warmUpSeconds(),
                 Settings.seconds(),
                 Runtime.getRuntime().availableProcessors(),
                 processor,

@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The running nodes of one product, on an empty data directory. Clients use the first node. */
-final class Broker implements AutoCloseable {
+public final class Broker implements AutoCloseable {
     /** The number of nodes, and the protocol of the measured clients. */
-    enum Layout {
+    public enum Layout {
         SINGLE(1, false),
         SINGLE_WITH_TLS(1, true),
         CLUSTER(3, false);
@@ -26,20 +26,22 @@ final class Broker implements AutoCloseable {
         }
     }
 
+    final Product product;
     private final Layout layout;
     private final Path directory;
     private final List<Node> nodes = new ArrayList<>();
 
-    private Broker(Layout layout) throws IOException {
+    private Broker(Product product, Layout layout) throws IOException {
+        this.product = product;
         this.layout = layout;
         directory = Files.createTempDirectory(Settings.scratch(), "broker");
     }
 
-    /** Returns when every node accepts clients. */
-    static Broker start(Product product, Layout layout) throws Exception {
-        Broker broker = new Broker(layout);
+    /** Returns when every node accepts clients. The configuration has the format of rabbitmq.conf. */
+    public static Broker start(Product product, Layout layout, String configuration) throws Exception {
+        Broker broker = new Broker(product, layout);
         try {
-            broker.startNodes(product);
+            broker.startNodes(configuration);
             return broker;
         } catch (Exception e) {
             broker.close();
@@ -47,15 +49,16 @@ final class Broker implements AutoCloseable {
         }
     }
 
-    private void startNodes(Product product) throws Exception {
+    private void startNodes(String configuration) throws Exception {
         List<Ports> ports = new ArrayList<>();
         while (ports.size() < layout.nodes) {
             ports.add(Ports.free());
         }
         for (int number = 1; number <= layout.nodes; number++) {
             Ports own = ports.get(number - 1);
-            ProcessBuilder command = product.node(directory, ports, number, layout.tls ? tlsListener(own) : "");
-            nodes.add(new Node(command, own, directory.resolve("n" + number + ".out")));
+            ProcessBuilder command =
+                    product.node(directory, ports, number, configuration + (layout.tls ? tlsListener(own) : ""));
+            nodes.add(new Node(command, own, directory.resolve("n" + number)));
             // The others join the first, and can start together.
             node(1).awaitReady();
         }
@@ -88,11 +91,11 @@ final class Broker implements AutoCloseable {
     }
 
     /** Nodes are numbered from 1. */
-    Node node(int number) {
+    public Node node(int number) {
         return nodes.get(number - 1);
     }
 
-    int size() {
+    public int size() {
         return nodes.size();
     }
 

@@ -2,12 +2,14 @@ package io.jumpmq.bench.suite;
 
 import io.jumpmq.bench.report.Figure;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 
 /**
- * A product during one round. Its broker starts and warms up for the first workload, and again after a failure, so that one
- * failure does not spoil the other workloads.
+ * A product during one part. Its broker starts and warms up once, and again after a failure, so that one failure does
+ * not spoil the other workloads.
  */
 final class Contestant implements AutoCloseable {
     private final Product product;
@@ -21,19 +23,51 @@ final class Contestant implements AutoCloseable {
         this.warmUp = warmUp;
     }
 
-    void measure(Round round, Workload.Titled titled) throws IOException, InterruptedException {
-        measure(round, product.name(), titled);
+    /** The products take turns in the rounds of each workload. The figures of the warm-up are the first row. */
+    static void compare(
+            List<Product> products,
+            Broker.Layout layout,
+            Workload.Titled warmUp,
+            List<Workload.Titled> workloads,
+            Recorder recorder)
+            throws IOException, InterruptedException {
+        List<Contestant> contestants = products.stream()
+                .map(product -> new Contestant(product, layout, warmUp.workload()))
+                .toList();
+        for (Contestant each : contestants) {
+            each.measure(new Round(1, recorder), each.product.name(), warmUp.title(), each::start);
+        }
+        for (Workload.Titled workload : workloads) {
+            for (Round round : Round.all(recorder)) {
+                for (Contestant each : round.inTurn(contestants)) {
+                    each.measure(round, each.product.name(), workload);
+                }
+            }
+        }
+        for (Contestant each : contestants) {
+            each.close();
+        }
     }
 
     void measure(Round round, String subject, Workload.Titled titled) throws IOException, InterruptedException {
-        if (!round.measure(subject, titled.title(), () -> run(titled.workload()))) {
+        measure(round, subject, titled.title(), () -> {
+            if (running.isEmpty()) {
+                start();
+            }
+            return run(titled.workload());
+        });
+    }
+
+    private void measure(Round round, String subject, String title, Callable<Map<Figure, Double>> measurement)
+            throws IOException, InterruptedException {
+        if (!round.measure(subject, title, measurement)) {
             close();
         }
     }
 
     /** A single node is suspended between its workloads. A cluster is not: its nodes would elect new leaders. */
     private Map<Figure, Double> run(Workload workload) throws Exception {
-        Broker broker = running.isPresent() ? running.get() : start();
+        Broker broker = running.orElseThrow();
         if (broker.size() > 1) {
             return workload.run(broker);
         }
@@ -43,11 +77,9 @@ final class Contestant implements AutoCloseable {
         return figures;
     }
 
-    private Broker start() throws Exception {
-        Broker broker = Broker.start(product, layout);
-        running = Optional.of(broker);
-        warmUp.run(broker);
-        return broker;
+    private Map<Figure, Double> start() throws Exception {
+        running = Optional.of(Broker.start(product, layout, ""));
+        return run(warmUp);
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -18,7 +19,6 @@ import java.util.concurrent.TimeUnit;
  * between two confirms, and fails if a confirmed message is missing afterwards.
  */
 final class Failover implements Workload {
-    private static final String QUEUE = "failover";
     private static final int LEADER = 3;
     private static final int CONFIRMS = 100;
     private static final int CONFIRMS_BEFORE_KILL = 30;
@@ -26,10 +26,13 @@ final class Failover implements Workload {
 
     @Override
     public Map<Figure, Double> run(Broker broker) throws Exception {
+        broker.node(LEADER).restartIfKilled();
+        Replicas.awaitNodes(broker);
+        String queue = "failover-" + UUID.randomUUID();
         try (Connection connection = broker.node(LEADER).connect()) {
-            connection.createChannel().queueDeclare(QUEUE, true, false, false, Replicas.QUORUM);
+            connection.createChannel().queueDeclare(queue, true, false, false, Replicas.QUORUM);
         }
-        String leader = Replicas.awaitLeader(broker, QUEUE);
+        String leader = Replicas.awaitLeader(broker, queue);
         if (!leader.contains("n" + LEADER)) {
             throw new IOException("the queue's leader is " + leader + ", not the node that declared it");
         }
@@ -44,7 +47,7 @@ final class Failover implements Workload {
                 if (confirmed.size() == CONFIRMS_BEFORE_KILL) {
                     broker.node(LEADER).kill();
                 }
-                confirmed.add(publishUntilConfirmed(channel));
+                confirmed.add(publishUntilConfirmed(channel, queue));
                 long now = System.nanoTime();
                 if (confirmed.size() > CONFIRMS_BEFORE_KILL) {
                     longestPause = Math.max(longestPause, now - previous);
@@ -52,17 +55,17 @@ final class Failover implements Workload {
                 previous = now;
             }
         }
-        expect(broker.node(2), confirmed);
+        expect(broker.node(2), queue, confirmed);
         return Map.of(Figure.PAUSE, longestPause / 1e6);
     }
 
     /** Returns the body of the message that was confirmed. */
-    private static String publishUntilConfirmed(Channel channel) throws Exception {
+    private static String publishUntilConfirmed(Channel channel, String queue) throws Exception {
         long start = System.nanoTime();
         while (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < LIMIT_MILLIS) {
             Thread.sleep(10);
             String body = Long.toString(channel.getNextPublishSeqNo());
-            channel.basicPublish("", QUEUE, MessageProperties.PERSISTENT_BASIC, body.getBytes(UTF_8));
+            channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, body.getBytes(UTF_8));
             if (channel.waitForConfirms(LIMIT_MILLIS)) {
                 return body;
             }
@@ -70,12 +73,12 @@ final class Failover implements Workload {
         throw new IOException("the broker nacked every message for " + LIMIT_MILLIS + " ms");
     }
 
-    private static void expect(Node node, Set<String> bodies) throws Exception {
+    private static void expect(Node node, String queue, Set<String> bodies) throws Exception {
         Set<String> missing = new HashSet<>(bodies);
         try (Connection connection = node.connect()) {
             Channel channel = connection.createChannel();
             while (!missing.isEmpty()) {
-                GetResponse message = channel.basicGet(QUEUE, true);
+                GetResponse message = channel.basicGet(queue, true);
                 if (message == null) {
                     throw new IOException("confirmed messages are missing: " + missing);
                 }

@@ -26,7 +26,7 @@ final class Growth {
 
     private Growth() {}
 
-    static void measure(Round round) throws IOException, InterruptedException {
+    static void measure(Recorder recorder) throws IOException, InterruptedException {
         int backlog = 15_000 * Settings.seconds();
         List<Dimension> dimensions = List.of(
                 new Dimension("queues on a ring", 48, Growth::queues),
@@ -34,12 +34,14 @@ final class Growth {
                 new Dimension("messages of backlog, batched", backlog, Growth::backlog));
         Workload warmUp = broker -> {
             backlog(2 * backlog).run(broker);
-            return Workload.warmUp(4, LOAD + " -y 4").run(broker);
+            return Workload.first(PERF_TEST, 4, LOAD + " -y 4").run(broker);
         };
         try (Contestant jumpMq = new Contestant(JumpMq.current(), Broker.Layout.SINGLE, warmUp)) {
             for (Dimension dimension : dimensions) {
-                for (int factor : round.inTurn(List.of(1, 10))) {
-                    jumpMq.measure(round, factor == 1 ? SMALL : LARGE, dimension.times(factor));
+                for (Round round : Round.all(recorder)) {
+                    for (int factor : round.inTurn(List.of(1, 10))) {
+                        jumpMq.measure(round, factor == 1 ? SMALL : LARGE, dimension.times(factor));
+                    }
                 }
             }
         }

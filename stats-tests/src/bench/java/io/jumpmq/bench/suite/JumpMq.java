@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A build of JumpMQ, with its default settings. */
-record JumpMq(String name, Path launcher) implements Product {
+public record JumpMq(String name, Path launcher) implements Product {
     static final String NAME = "JumpMQ";
     static final String BASELINE = "Baseline";
 
-    static JumpMq current() {
+    public static JumpMq current() {
         return new JumpMq(NAME, Settings.jumpMq());
     }
 

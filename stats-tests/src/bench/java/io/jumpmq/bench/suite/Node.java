@@ -1,31 +1,53 @@
 package io.jumpmq.bench.suite;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** One node of a broker: a process and its descendants. */
-final class Node {
+public final class Node {
     private static final int TIMEOUT_MILLIS = 60_000;
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    final Ports ports;
-    private final Process process;
+    public final Ports ports;
+    private final ProcessBuilder command;
+    private final Path data;
     private final Path log;
+    private Process process;
 
     /** Listed once the node is ready, because listing descendants reads all of /proc. */
     private List<ProcessHandle> processes = List.of();
 
-    Node(ProcessBuilder command, Ports ports, Path log) throws IOException {
+    Node(ProcessBuilder command, Ports ports, Path data) throws IOException {
         this.ports = ports;
-        this.log = log;
-        process = command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        this.data = data;
+        log = Path.of(data + ".out");
+        this.command = command.redirectErrorStream(true).redirectOutput(log.toFile());
+        process = command.start();
+    }
+
+    void restartIfKilled() throws Exception {
+        if (!process.isAlive()) {
+            process = command.start();
+            awaitReady();
+        }
     }
 
     void awaitReady() throws Exception {
@@ -45,6 +67,10 @@ final class Node {
     }
 
     Connection connect() throws IOException, TimeoutException {
+        return connectionFactory().newConnection();
+    }
+
+    public ConnectionFactory connectionFactory() {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost("127.0.0.1");
         factory.setPort(ports.amqp());
@@ -52,7 +78,28 @@ final class Node {
         factory.setRequestedHeartbeat(0);
         factory.setHandshakeTimeout(TIMEOUT_MILLIS);
         factory.setChannelRpcTimeout(TIMEOUT_MILLIS);
-        return factory.newConnection();
+        return factory;
+    }
+
+    /** The body of the answer to an HTTP request. */
+    public String get(int port, String path) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)))
+                .timeout(Duration.ofMillis(TIMEOUT_MILLIS))
+                .build();
+        return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    }
+
+    public long pid() {
+        return process.pid();
+    }
+
+    public Path data() {
+        return data;
+    }
+
+    public Path log() {
+        return log;
     }
 
     Duration cpu() {
@@ -63,7 +110,26 @@ final class Node {
         return sum;
     }
 
-    long residentKilobytes() throws IOException {
+    /** The processor time so far in µs, by thread name. Linux keeps 15 characters of a name. */
+    Map<String, Double> cpuMicrosByThread() throws IOException {
+        Map<String, Double> micros = new TreeMap<>();
+        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid() + "/task"))) {
+            for (Path thread : threads.toList()) {
+                try {
+                    double nanos = Long.parseLong(Commands.words(Files.readString(thread.resolve("schedstat")))
+                            .get(0));
+                    micros.merge(Files.readString(thread.resolve("comm")).strip(), nanos / 1e3, Double::sum);
+                } catch (IOException e) {
+                    if (Files.exists(thread)) {
+                        throw e;
+                    }
+                }
+            }
+        }
+        return micros;
+    }
+
+    public long residentKilobytes() throws IOException {
         long sum = 0;
         for (ProcessHandle each : living()) {
             sum += Files.readAllLines(Path.of("/proc/" + each.pid() + "/status")).stream()

@@ -19,12 +19,12 @@ enum Part {
         this.subject = subject;
     }
 
-    void measure(Round round) throws IOException, InterruptedException {
+    void measure(Recorder recorder) throws IOException, InterruptedException {
         switch (this) {
-            case SINGLE -> SingleNode.plain(round);
-            case TLS -> SingleNode.tls(round);
-            case QUORUM -> Quorum.measure(round);
-            case SCALE -> Growth.measure(round);
+            case SINGLE -> SingleNode.plain(recorder);
+            case TLS -> SingleNode.tls(recorder);
+            case QUORUM -> Quorum.measure(recorder);
+            case SCALE -> Growth.measure(recorder);
         }
     }
 

@@ -6,9 +6,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 
 /** The loopback ports of one node. */
-record Ports(int amqp, int amqps, int management, int metrics, int cluster) {
+public record Ports(int amqp, int amqps, int management, int metrics, int cluster) {
     /** The range ends where Linux starts to give ports to clients. */
-    private static final int FIRST = 27_200;
+    private static final int FIRST = Settings.firstPort();
 
     private static final int COUNT = 32_768 - FIRST;
     private static int tried;

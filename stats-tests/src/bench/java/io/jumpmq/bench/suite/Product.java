@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** A broker that can be started. */
-interface Product {
+public interface Product {
     String name();
 
     /**

@@ -5,6 +5,7 @@ import io.jumpmq.bench.report.Page;
 import io.jumpmq.bench.report.Results;
 import io.jumpmq.bench.report.Row;
 import io.jumpmq.bench.report.Table;
+import io.jumpmq.bench.report.ThreadTable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -26,11 +27,12 @@ final class Publication {
             if (Files.exists(part.file())) {
                 Results results = Results.parse(Files.readAllLines(part.file()));
                 Table table = new Table(results, part.reference, part.subject);
-                page = page.with(part.id(), table.markdown());
+                String section = table.markdown() + new ThreadTable(results).markdown();
+                page = page.with(part.id(), section);
                 if (part.hasPeer()) {
                     ratios.addAll(table.rows());
                 }
-                console.println("\n## " + part.id() + "\n\n" + table.markdown());
+                console.println("\n## " + part.id() + "\n\n" + section);
                 printBaseline(part, results, console);
             }
         }

@@ -1,6 +1,8 @@
 package io.jumpmq.bench.suite;
 
 import static io.jumpmq.bench.report.Figure.CPU;
+import static io.jumpmq.bench.report.Figure.MEDIAN_CONFIRM;
+import static io.jumpmq.bench.report.Figure.P99_CONFIRM;
 import static io.jumpmq.bench.report.Figure.RATE_IN;
 
 import io.jumpmq.bench.report.Figure;
@@ -9,45 +11,46 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** A ring of quorum queues on three nodes. One cluster runs all workloads before the other starts. */
+/** A ring of quorum queues on three nodes. The failover comes last, because a restarted node is cold. */
 final class Quorum {
     private static final Topology RING = new Topology(48);
     private static final String LOAD = "-x 2 -s 1000 -f persistent -c 1000 -q 200 ";
 
     private Quorum() {}
 
-    static void measure(Round round) throws IOException, InterruptedException {
+    static void measure(Recorder recorder) throws IOException, InterruptedException {
         List<Titled> workloads = List.of(
                 new Titled("Quorum, consumed", load("-y 48", CPU, RATE_IN)),
                 new Titled("Quorum, at most 2,000 a second", load("-y 48 -r 1000", CPU, RATE_IN)),
+                new Titled("Quorum, 100 a second", load("-y 48 -r 50", CPU, RATE_IN, MEDIAN_CONFIRM, P99_CONFIRM)),
                 new Titled("Quorum, no consumer", load("-y 0", CPU, RATE_IN)),
                 new Titled("Quorum, leader killed", new Failover()));
-        for (Product product : round.inTurn(List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()))) {
-            try (Contestant contestant = new Contestant(product, Broker.Layout.CLUSTER, Quorum::prepare)) {
-                for (Titled workload : workloads) {
-                    contestant.measure(round, workload);
-                }
-            }
-        }
+        Contestant.compare(
+                List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()),
+                Broker.Layout.CLUSTER,
+                new Titled("First minute: quorum, consumed", Quorum::warmUp),
+                workloads,
+                recorder);
     }
 
-    private static Map<Figure, Double> prepare(Broker broker) throws Exception {
+    private static Map<Figure, Double> warmUp(Broker broker) throws Exception {
         Replicas.awaitNodes(broker);
         RING.declare(broker, Replicas.QUORUM);
         for (int number = 1; number <= broker.size(); number++) {
             Replicas.awaitLeader(broker, RING.queue(number));
         }
-        Client.BATCHING.run(broker, RING, LOAD + "-y 48 -z " + 2 * Settings.seconds(), line -> {});
-        RING.purge(broker);
-        return Map.of();
+        return run(broker, "-y 48", 0, Settings.warmUpSeconds(), CPU, RATE_IN);
     }
 
     private static Workload load(String options, Figure... wanted) {
-        return broker -> {
-            Map<Figure, Double> figures = Window.measure(broker, Client.BATCHING, RING, LOAD + options, 1)
-                    .figures(wanted);
-            RING.purge(broker);
-            return figures;
-        };
+        return broker -> run(broker, options, 2, Settings.seconds(), wanted);
+    }
+
+    private static Map<Figure, Double> run(Broker broker, String options, int warmUp, int seconds, Figure... wanted)
+            throws Exception {
+        Map<Figure, Double> figures = Window.measure(broker, Client.BATCHING, RING, LOAD + options, warmUp, seconds)
+                .figures(wanted);
+        RING.purge(broker);
+        return figures;
     }
 }

@@ -11,10 +11,17 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 
-/** One round of a part, numbered from 1. */
+/** One round of a workload, numbered from 1. */
 record Round(int number, Recorder recorder) {
     private static final int LIMIT_MINUTES = 5;
+
+    static List<Round> all(Recorder recorder) {
+        return IntStream.rangeClosed(1, Settings.rounds())
+                .mapToObj(number -> new Round(number, recorder))
+                .toList();
+    }
 
     /** The subjects in this round's order: even rounds reverse it. */
     <T> List<T> inTurn(List<T> subjects) {

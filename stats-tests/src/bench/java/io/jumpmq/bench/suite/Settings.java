@@ -1,10 +1,11 @@
 package io.jumpmq.bench.suite;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /** The environment variables that {@code benchmarks.sh} documents and fills with defaults. */
-final class Settings {
+public final class Settings {
     private Settings() {}
 
     static int rounds() {
@@ -14,6 +15,19 @@ final class Settings {
     /** How long a steady load is measured. */
     static int seconds() {
         return count("DURATION");
+    }
+
+    /** How long each broker runs its first load. */
+    static int warmUpSeconds() {
+        return count("WARM_UP");
+    }
+
+    public static Duration soak() {
+        return Duration.ofMinutes(count("MINUTES"));
+    }
+
+    static int firstPort() {
+        return count("BASE");
     }
 
     static int backlog() {
@@ -32,7 +46,7 @@ final class Settings {
         return path("RABBITMQ_HOME");
     }
 
-    static Path output() {
+    public static Path output() {
         return path("OUTPUT");
     }
 

@@ -9,6 +9,7 @@ import static io.jumpmq.bench.suite.Client.BATCHING;
 import static io.jumpmq.bench.suite.Client.PERF_TEST;
 import static io.jumpmq.bench.suite.Workload.steady;
 
+import io.jumpmq.bench.report.Figure;
 import io.jumpmq.bench.suite.Workload.Titled;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,12 +19,14 @@ import java.util.Map;
 /** The workloads for one node of each broker. The brokers take turns within each workload. */
 final class SingleNode {
     private static final String CONFIRMED = " -s 1024 -f persistent -c 1000 -q 500";
+    private static final String RING = "-x 2 -y 48" + CONFIRMED;
+    private static final String LARGE = "-x 1 -y 1 -s 1048576 -f persistent -c 16 -q 16";
     private static final String TLS = "-x 1 -y 1 -a -c 500 -s 1000";
 
     private SingleNode() {}
 
-    /** Resident memory depends on what ran before, so the order matters. */
-    private static List<Titled> workloads() {
+    /** The order matters: resident memory, and the CPU for cleaning up, depend on what ran before. */
+    private static List<Titled> workloads(Recorder recorder) {
         int count = 200 * Settings.seconds();
         return List.of(
                 new Titled("Transient, 16 bytes", steady(PERF_TEST, 1, "-x 1 -y 1 -a -s 16", 1, CPU, RATE, RESIDENT)),
@@ -44,53 +47,49 @@ final class SingleNode {
                                 P99_LATENCY)),
                 new Titled("Transient, 16 bytes, batched", steady(BATCHING, 1, "-x 1 -y 1 -a -s 16", 1, CPU, RATE)),
                 new Titled("Ring, transient, batched", steady(BATCHING, 48, "-x 2 -y 48 -a -s 1024", 1, CPU, RATE)),
-                new Titled("Ring, persistent, batched", steady(BATCHING, 48, "-x 2 -y 48" + CONFIRMED, 1, CPU, RATE)),
+                new Titled("Ring, persistent, batched", steady(BATCHING, 48, RING, 1, CPU, RATE)),
+                new Titled("Persistent, 1 MB", steady(PERF_TEST, 1, LARGE, 2, CPU, RATE)),
+                new Titled("Persistent, 1 MB, batched", steady(BATCHING, 1, LARGE, 2, CPU, RATE)),
                 new Titled(String.format("Opening %,d connections", count), new Connections(count)),
                 new Titled(
                         String.format("Backlog of %,d (all written)", Settings.backlog()),
                         new Backlog(PERF_TEST, Settings.backlog())),
                 new Titled("Transient, 64 kB, batched", steady(BATCHING, 1, "-x 1 -y 1 -a -s 65536", 2, CPU, RATE)),
-                new Titled(
-                        "Persistent, 1 MB",
-                        steady(PERF_TEST, 1, "-x 1 -y 1 -s 1048576 -f persistent -c 16 -q 16", 2, CPU, RATE)),
                 new Titled(String.format("Declaring %,d queues", count), new Declarations(count)),
                 new Titled(
                         "No consumer, batched (all written)",
-                        steady(BATCHING, 1, "-x 1 -y 0" + CONFIRMED, 1, CPU, RATE)));
+                        steady(BATCHING, 1, "-x 1 -y 0" + CONFIRMED, 1, CPU, RATE)),
+                Neighbours.filling(recorder),
+                Neighbours.draining(recorder));
     }
 
-    static void plain(Round round) throws IOException, InterruptedException {
-        Workload warmUp = broker -> {
-            Workload.warmUp(1, "-x 1 -y 1 -a -s 1024").run(broker);
-            Workload.warmUp(4, "-x 1 -y 4 -s 1024 -f persistent -c 500 -q 200").run(broker);
-            return Map.of();
-        };
-        alternate(round, Broker.Layout.SINGLE, warmUp, workloads());
+    static void plain(Recorder recorder) throws IOException, InterruptedException {
+        Titled warmUp = new Titled("First minute: ring, persistent, batched", SingleNode::warmUp);
+        Contestant.compare(products(), Broker.Layout.SINGLE, warmUp, workloads(recorder), recorder);
+    }
+
+    /** The short loads at the end reach the code that the first one does not, and warm PerfTest up. */
+    private static Map<Figure, Double> warmUp(Broker broker) throws Exception {
+        Map<Figure, Double> figures = Workload.first(BATCHING, 48, RING).run(broker);
+        for (String options : List.of("-x 1 -y 0" + CONFIRMED, "-x 1 -y 1" + CONFIRMED, "-x 1 -y 1 -a -s 1024")) {
+            steady(PERF_TEST, 1, options, 2).run(broker);
+        }
+        return figures;
     }
 
     /** On brokers of their own, because a TLS listener adds to the resident memory of the other workloads. */
-    static void tls(Round round) throws IOException, InterruptedException {
-        alternate(
-                round,
+    static void tls(Recorder recorder) throws IOException, InterruptedException {
+        Contestant.compare(
+                products(),
                 Broker.Layout.SINGLE_WITH_TLS,
-                Workload.warmUp(1, TLS),
-                List.of(new Titled("TLS, transient, confirmed", steady(PERF_TEST, 1, TLS, 1, CPU, RATE))));
+                new Titled("First minute: TLS", Workload.first(PERF_TEST, 1, TLS)),
+                List.of(new Titled("TLS, transient, confirmed", steady(PERF_TEST, 1, TLS, 1, CPU, RATE))),
+                recorder);
     }
 
-    private static void alternate(Round round, Broker.Layout layout, Workload warmUp, List<Titled> workloads)
-            throws IOException, InterruptedException {
+    private static List<Product> products() {
         List<Product> products = new ArrayList<>(List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()));
         Settings.baseline().ifPresent(launcher -> products.add(new JumpMq(JumpMq.BASELINE, launcher)));
-        List<Contestant> contestants = round.inTurn(products).stream()
-                .map(product -> new Contestant(product, layout, warmUp))
-                .toList();
-        for (Titled workload : workloads) {
-            for (Contestant contestant : contestants) {
-                contestant.measure(round, workload);
-            }
-        }
-        for (Contestant contestant : contestants) {
-            contestant.close();
-        }
+        return products;
     }
 }

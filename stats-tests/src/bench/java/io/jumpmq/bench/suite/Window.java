@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 final class Window {
     private static final Pattern TIME = Pattern.compile("\\btime +([\\d.]+) s, sent");
     private static final Pattern LATENCIES = Pattern.compile("[\\d,]+/([\\d,]+)/[\\d,]+/[\\d,]+/([\\d,]+) ");
+    private static final Pattern CONFIRM_LATENCIES = Pattern.compile("confirm latency[^:]*: " + LATENCIES);
 
     private final List<Report> reports;
     private final Broker broker;
@@ -39,12 +40,10 @@ final class Window {
             return rate("received").orElse(published());
         }
 
-        double latency(int group) {
-            Matcher latencies = LATENCIES.matcher(line);
-            if (!latencies.find()) {
-                throw new IllegalStateException("no latencies in: " + line);
-            }
-            return number(latencies.group(group));
+        double latency(Pattern pattern, int group) {
+            Matcher latencies = pattern.matcher(line);
+            // A second without any message is the slowest.
+            return latencies.find() ? number(latencies.group(group)) : Double.POSITIVE_INFINITY;
         }
     }
 
@@ -54,11 +53,12 @@ final class Window {
     }
 
     /** Runs a load. A short trial also has a short warm-up. */
-    static Window measure(Broker broker, Client client, Topology topology, String options, int warmUpSeconds)
+    static Window measure(
+            Broker broker, Client client, Topology topology, String options, int warmUpSeconds, int seconds)
             throws IOException {
-        int warmUp = Math.min(warmUpSeconds, Settings.seconds());
+        int warmUp = Math.min(warmUpSeconds, seconds);
         List<Report> reports = new ArrayList<>();
-        client.run(broker, topology, options + " -z " + (warmUp + Settings.seconds()), line -> {
+        client.run(broker, topology, options + " -z " + (warmUp + seconds), line -> {
             Matcher time = TIME.matcher(line);
             if (time.find()) {
                 reports.add(new Report(line, number(time.group(1)), broker.cpuMicros()));
@@ -66,8 +66,7 @@ final class Window {
         });
         List<Report> measured =
                 reports.stream().filter(report -> report.time > warmUp - 0.5).toList();
-        boolean complete =
-                measured.size() > 1 && measured.get(measured.size() - 1).time > warmUp + Settings.seconds() - 1.5;
+        boolean complete = measured.size() > 1 && measured.get(measured.size() - 1).time > warmUp + seconds - 1.5;
         if (!complete
                 || reports.stream().anyMatch(report -> report.rate("nacked").orElse(0) > 0)) {
             throw new IOException("the load ended early, or the broker nacked messages: " + reports);
@@ -91,8 +90,10 @@ final class Window {
                 (last.cpuMicros - first.cpuMicros) / ((count(Report::published) + count(Report::completed)) / 2);
             case RATE -> count(Report::completed) / (last.time - first.time);
             case RATE_IN -> count(Report::published) / (last.time - first.time);
-            case MEDIAN_LATENCY -> medianSecond(report -> report.latency(1));
-            case P99_LATENCY -> medianSecond(report -> report.latency(2));
+            case MEDIAN_LATENCY -> medianSecond(report -> report.latency(LATENCIES, 1));
+            case P99_LATENCY -> medianSecond(report -> report.latency(LATENCIES, 2));
+            case MEDIAN_CONFIRM -> medianSecond(report -> report.latency(CONFIRM_LATENCIES, 1));
+            case P99_CONFIRM -> medianSecond(report -> report.latency(CONFIRM_LATENCIES, 2));
             case RESIDENT -> broker.residentMegabytes();
             default -> throw new IllegalArgumentException("a steady load does not measure " + figure);
         };

@@ -13,24 +13,23 @@ interface Workload {
 
     /** A steady load on classic queues of its own. */
     static Workload steady(Client client, int queues, String options, int warmUpSeconds, Figure... figures) {
+        return timed(client, queues, options, warmUpSeconds, Settings.seconds(), figures);
+    }
+
+    /** The long load that warms a new broker up. */
+    static Workload first(Client client, int queues, String options) {
+        return timed(client, queues, options, 0, Settings.warmUpSeconds(), Figure.CPU, Figure.RATE);
+    }
+
+    private static Workload timed(
+            Client client, int queues, String options, int warmUpSeconds, int seconds, Figure... figures) {
         return broker -> {
             Topology topology = new Topology(queues);
             topology.declare(broker, Map.of());
-            Map<Figure, Double> result = Window.measure(broker, client, topology, options, warmUpSeconds)
+            Map<Figure, Double> result = Window.measure(broker, client, topology, options, warmUpSeconds, seconds)
                     .figures(figures);
             topology.delete(broker);
             return result;
-        };
-    }
-
-    /** A steady load that is not measured. */
-    static Workload warmUp(int queues, String options) {
-        return broker -> {
-            Topology topology = new Topology(queues);
-            topology.declare(broker, Map.of());
-            Client.PERF_TEST.run(broker, topology, options + " -z " + Settings.seconds(), line -> {});
-            topology.delete(broker);
-            return Map.of();
         };
     }
 }

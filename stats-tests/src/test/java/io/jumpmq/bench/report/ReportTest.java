@@ -3,8 +3,11 @@ package io.jumpmq.bench.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntToDoubleFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
@@ -76,6 +79,44 @@ class ReportTest {
         assertThat(bars.get(0)).contains("class=\"ahead\" x=\"649\"", "width=\"66\"");
         assertThat(bars.get(1)).contains("class=\"behind\"");
         assertThat(bars.get(2)).contains(">A &amp; B<");
+    }
+
+    @Test
+    void onlySingleThreadsBoundANode() {
+        List<Outcome> outcomes = new ArrayList<>(table.results().outcomes());
+        outcomes.addAll(ThreadTable.outcomes(
+                1,
+                "Fill",
+                Map.of("jumpmq-loop-1", 3.0, "store", 1.0, "C2 Compiler", 1.0, "GC Thread#0", 2.0, "idle", 0.0)));
+        outcomes.addAll(ThreadTable.outcomes(
+                2, "Fill", Map.of("jumpmq-loop-1", 5.0, "jumpmq-loop-2", 5.9, "store", 3.0, "timer", 0.1)));
+
+        assertThat(new ThreadTable(new Results("", outcomes)).markdown()).endsWith("""
+                | Fill | event loops | 6.95 | 69.5 |  |  |
+                |  | `store` | 2 | 20 | 5 | 500,000 |
+                |  | collector | 1 | 10 |  |  |
+                |  | JIT compilers | 0.5 |  |  |  |
+                """);
+        assertThat(new ThreadTable(table.results()).markdown()).isEmpty();
+    }
+
+    @Test
+    void warmUpCompactionAndBurstsLevelOff() {
+        assertThat(levelsOff(minute -> Math.min(minute, 20))).isTrue();
+        assertThat(levelsOff(minute -> minute % 9)).isTrue();
+        assertThat(levelsOff(minute -> minute > 55 ? 100 : 0)).isTrue();
+    }
+
+    @Test
+    void aLeakDoesNotLevelOff() {
+        assertThat(levelsOff(minute -> minute * 0.1)).isFalse();
+        assertThat(levelsOff(minute -> minute * 0.1 + minute % 9)).isFalse();
+        assertThat(levelsOff(minute -> Math.max(minute, 40))).isFalse();
+    }
+
+    private static boolean levelsOff(IntToDoubleFunction byMinute) {
+        return Trend.of(IntStream.range(0, 60).mapToDouble(byMinute).boxed().toList())
+                .levelsOff(1);
     }
 
     @Test

@@ -1,0 +1,87 @@
+package io.jumpmq.bench.report;
+
+import static io.jumpmq.bench.report.Numbers.format;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Each thread's share of JumpMQ's CPU, in Markdown. A single thread has at most one core, so with a share of 1/n it
+ * bounds the node at n busy cores. Event loops and G1's workers grow with the cores, so they set no bound. The
+ * compilers' work ends, so the shares leave it out.
+ */
+public record ThreadTable(Results results) {
+    private static final String PREFIX = "thread ";
+    private static final String LOOPS = "event loops";
+    private static final String COLLECTOR = "collector";
+    private static final String COMPILERS = "JIT compilers";
+    private static final double SMALLEST_SHARE = 0.01;
+
+    /** The precision of a results file. */
+    private static final double SMALLEST_MICROS = 0.001;
+
+    /** The outcomes for one run's CPU per message, by thread name. */
+    public static List<Outcome> outcomes(int round, String workload, Map<String, Double> micros) {
+        Map<String, Double> groups = new TreeMap<>();
+        micros.forEach((thread, value) -> groups.merge(group(thread), value, Double::sum));
+        return groups.entrySet().stream()
+                .filter(group -> group.getValue() >= SMALLEST_MICROS)
+                .map(group ->
+                        new Outcome(round, PREFIX + group.getKey(), workload, Map.of(Figure.CPU, group.getValue())))
+                .toList();
+    }
+
+    private static String group(String thread) {
+        if (thread.startsWith("jumpmq-loop")) {
+            return LOOPS;
+        } else if (thread.matches("(GC|G1) .*#.*")) {
+            return COLLECTOR;
+        }
+        return thread.contains("Compiler") ? COMPILERS : "`" + thread + "`";
+    }
+
+    /** Means over the rounds. Empty if no thread was measured. */
+    public String markdown() {
+        Map<String, List<Outcome>> workloads = results.outcomes().stream()
+                .filter(outcome -> outcome.subject().startsWith(PREFIX))
+                .collect(Collectors.groupingBy(Outcome::workload, LinkedHashMap::new, Collectors.toList()));
+        if (workloads.isEmpty()) {
+            return "";
+        }
+        return "\n| Workload | JumpMQ's thread | CPU, µs | Share, % | Bound, cores | Bound, per second |\n"
+                + "|---|---|--:|--:|--:|--:|\n"
+                + workloads.values().stream().map(ThreadTable::rows).collect(Collectors.joining());
+    }
+
+    private static String rows(List<Outcome> outcomes) {
+        long rounds = outcomes.stream().map(Outcome::round).distinct().count();
+        Map<String, Double> micros = new TreeMap<>();
+        for (Outcome outcome : outcomes) {
+            micros.merge(
+                    outcome.subject().substring(PREFIX.length()),
+                    outcome.figures().get(Figure.CPU) / rounds,
+                    Double::sum);
+        }
+        double total = micros.values().stream().reduce(0.0, Double::sum) - micros.getOrDefault(COMPILERS, 0.0);
+        return micros.entrySet().stream()
+                .filter(thread -> thread.getValue() >= SMALLEST_SHARE * total)
+                .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                .map(thread -> cells(thread.getKey(), thread.getValue(), total))
+                .collect(Collectors.joining(" |\n|  | ", "| " + outcomes.get(0).workload() + " | ", " |\n"));
+    }
+
+    private static String cells(String thread, double micros, double total) {
+        boolean bounds = !List.of(LOOPS, COLLECTOR, COMPILERS).contains(thread);
+        return String.join(
+                " | ",
+                thread,
+                format(micros),
+                thread.equals(COMPILERS) ? "" : format(100 * micros / total),
+                bounds ? format(total / micros) : "",
+                bounds ? format(1e6 / micros) : "");
+    }
+}
