@@ -139,6 +139,7 @@ park() {
 parked() {
     park $second 1000
     park $third 10000
+    seconds=15 load elastic warm-up # Parking has warmed up the other two nodes.
     alternate elastic parked-few parked-many
     echo "1,000 parked keys: the others get $(spread '$1 / $3' parked-few elastic) times the rate without any," \
         "at $(spread '$2 / $4' parked-few elastic) times the CPU"
