@@ -451,6 +451,10 @@ class ManagementCommandsTest {
                         .out());
         assertThat(json.path("result").asText()).isEqualTo("ok");
         assertThat(json.path("buckets").path("3").asText()).isEqualTo("q2");
+        Path saved = Files.writeString(folder.resolve("state.json"), json.toString());
+        assertThat(ok("ring", "show", "--file", saved.toString()).out())
+                .contains("jump")
+                .doesNotContain("rabbitmq");
         Result other = run("ctl", "consistent_hash_exchange_ring_state", "amq.topic");
         assertThat(other.code()).isEqualTo(65);
         assertThat(other.err()).contains("Exchange does not exist or is of a different type");

@@ -23,7 +23,7 @@ final class ExchangeVerbs {
                 new Verb("consistent_hash_exchange_ring_state <exchange>", 1, 1, ExchangeVerbs::ringState));
     }
 
-    /** As RabbitMQ's verb, but sorted by number, and with exchanges too. */
+    /** As RabbitMQ's verb, but sorted by number, and with exchanges and the algorithm. */
     private static void ringState(CtlCommand ctl, List<String> arguments) {
         String exchange = arguments.get(0);
         ctl.banner("Inspecting consistent hashing ring state for exchange " + exchange + " in virtual host '"
@@ -61,6 +61,7 @@ final class ExchangeVerbs {
         document.put(
                 "message",
                 "Consistent hashing ring state for exchange '" + exchange + "' in vhost '" + ctl.vhost + "'");
+        document.put("algorithm", ring.path("algorithm").asText());
         document.put("buckets", buckets);
         ctl.print(MAPPER.valueToTree(document), text.toString());
     }

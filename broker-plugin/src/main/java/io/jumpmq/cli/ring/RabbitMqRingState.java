@@ -22,7 +22,7 @@ final class RabbitMqRingState {
     }
 
     /**
-     * The ring that routes every key as RabbitMQ does.
+     * The ring that routes every key as the broker does. Only JumpMQ's version of the command names an algorithm.
      *
      * @throws IllegalArgumentException when the document is an error report, or lacks a bucket
      */
@@ -39,7 +39,8 @@ final class RabbitMqRingState {
             }
             runs.add(new RingState.Run<>(queue.textValue(), 1));
         }
-        return RingState.of(HashAlgorithm.RABBITMQ, 0, runs);
+        String algorithm = document.path("algorithm").asText(HashAlgorithm.RABBITMQ.toString());
+        return RingState.of(HashAlgorithm.named(algorithm), 0, runs);
     }
 
     /**
