@@ -116,6 +116,7 @@ class LauncherOptionsTest {
     @CsvSource({
         SERIAL + ", G1",
         "-XX:-UseG1GC, G1",
+        "-Xms1g, HeapSize",
         "-Xmn1g, NewSize",
         "-XX:NewRatio=3, NewSize",
         "-XX:MaxGCPauseMillis=10, MaxGCPauseMillis"
