@@ -8,40 +8,53 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop that polls its sockets after each round of tasks. A round takes only the tasks that wait when it begins, and a few
- * dozen at most. Netty's own round lasts a second or more while another thread keeps adding tasks.
+ * An event loop that polls its sockets after each batch of tasks. A batch takes only the tasks that wait when it begins, and a few
+ * dozen at most. Netty's own batch lasts a second or more while another thread keeps adding tasks.
  */
 class FairLoop extends SingleThreadIoEventLoop {
     private static final int UNCOUNTED = -1;
 
-    private final ArrayDeque<Runnable> beforePoll = new ArrayDeque<>(1);
+    private final ArrayDeque<Runnable> roundEnds = new ArrayDeque<>(1);
     private int tasksLeft;
 
     FairLoop(IoEventLoopGroup group, Executor threads, IoHandlerFactory selectors) {
         super(group, threads, selectors);
     }
 
-    /** Netty's call between two polls. Its timeout is the long round that this class replaces. */
+    /** Netty's call between two polls. Its timeout is the long batch that this class replaces. */
     @Override
     protected final boolean runAllTasks(long timeoutNanos) {
-        boolean any = runRound();
-        prepareToPoll();
+        boolean any = runBatch();
+        if (!continuesRound()) {
+            endRound();
+        }
         return any;
     }
 
-    /** Runs a task after the others of this round. On the thread that runs this loop. */
-    final void beforePoll(Runnable task) {
-        beforePoll.add(task);
+    /** Runs a task when this {@link Round} ends. On the thread that runs this loop. */
+    final void atRoundEnd(Runnable task) {
+        roundEnds.add(task);
     }
 
-    void prepareToPoll() {
-        while (!beforePoll.isEmpty()) {
-            beforePoll.remove().run();
+    /** A poll must not block while output waits for the end of the round. */
+    @Override
+    protected final boolean hasTasks() {
+        return super.hasTasks() || !roundEnds.isEmpty();
+    }
+
+    /** Whether the round includes the next poll. */
+    boolean continuesRound() {
+        return false;
+    }
+
+    void endRound() {
+        while (!roundEnds.isEmpty()) {
+            roundEnds.remove().run();
         }
     }
 
-    /** Runs one round, and returns whether it had a task. */
-    final boolean runRound() {
+    /** Runs one batch, and returns whether it had a task. */
+    final boolean runBatch() {
         tasksLeft = UNCOUNTED;
         return super.runAllTasks(0);
     }

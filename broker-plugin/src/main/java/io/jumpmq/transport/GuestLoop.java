@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A loop that has {@link HostLoop} run it when it is invited to; its own thread sleeps meanwhile. It keeps its tasks, timers and
- * channels, and changes threads between two rounds only, so that one thread at a time touches what belongs to it.
+ * channels, and changes threads between two polls only, so that one thread at a time touches what belongs to it.
  */
 final class GuestLoop extends SocketLoop {
     private final HostLoop host;
@@ -75,6 +75,6 @@ final class GuestLoop extends SocketLoop {
 
     /** Runs a few dozen of those that are due at most. Returns whether there were any. */
     boolean runSomeTasks(long now) {
-        return dueNanos() <= now && runRound();
+        return dueNanos() <= now && runBatch();
     }
 }

@@ -76,7 +76,7 @@ final class HostLoop extends SocketLoop {
     }
 
     private boolean runSomeTasks() {
-        boolean any = hasTasks() && runRound();
+        boolean any = hasTasks() && runBatch();
         long now = ticker().nanoTime();
         for (int i = 0; i < guests.size(); i++) {
             any |= guests.get(i).runSomeTasks(now);
@@ -85,10 +85,10 @@ final class HostLoop extends SocketLoop {
     }
 
     @Override
-    void prepareToPoll() {
-        super.prepareToPoll();
+    void endRound() {
+        super.endRound();
         for (int i = 0; i < guests.size(); i++) {
-            guests.get(i).prepareToPoll();
+            guests.get(i).endRound();
         }
     }
 

@@ -31,6 +31,7 @@ final class LoopSockets implements IoHandler {
     private final IoHandler selector;
     private final Consumer<Throwable> onFatal;
     private final Coalescing coalescing = new Coalescing(PAUSE_NANOS, 4 * PAUSE_NANOS, FULL_BATCH_BYTES);
+    private final Round round = new Round();
     private final Set<Registration> registrations = new HashSet<>();
 
     /** Whose selector has these sockets. */
@@ -44,6 +45,10 @@ final class LoopSockets implements IoHandler {
     /** What is to be told how much a read has brought, for now. */
     Coalescing coalescing() {
         return watcher.coalescing;
+    }
+
+    Round round() {
+        return round;
     }
 
     /** Nobody watches the sockets until they are {@linkplain #attach attached}; the kernel keeps what comes meanwhile. */
@@ -67,7 +72,9 @@ final class LoopSockets implements IoHandler {
             }
         }
         try {
-            return selector.run(context);
+            int events = selector.run(context);
+            round.polled(events > 0, System.nanoTime());
+            return events;
         } catch (Error e) {
             onFatal.accept(e); // It is the end of this thread, and with it of all its queues.
             throw e;

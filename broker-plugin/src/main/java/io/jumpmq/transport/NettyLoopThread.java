@@ -33,8 +33,8 @@ final class NettyLoopThread implements LoopThread {
     }
 
     @Override
-    public void beforePoll(Runnable task) {
-        eventLoop.beforePoll(task);
+    public void atRoundEnd(Runnable task) {
+        eventLoop.atRoundEnd(task);
     }
 
     @Override

@@ -48,6 +48,11 @@ class SocketLoop extends FairLoop {
     }
 
     @Override
+    final boolean continuesRound() {
+        return sockets().round().continues();
+    }
+
+    @Override
     protected void run() {
         threadId = threadProperties().id();
         super.run();

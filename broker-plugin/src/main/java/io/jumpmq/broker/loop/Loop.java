@@ -137,8 +137,8 @@ public final class Loop {
     }
 
     /**
-     * As {@link #atTurnEnd}, for a round: all turns between two polls of the thread's sockets. Output that many
-     * connections and queues share then takes one system call.
+     * As {@link #atTurnEnd}, for a round: the turns until the thread has no more input, or has polled its sockets a
+     * few times. Output that many connections and queues share then takes one system call.
      */
     public void atRoundEnd(Runnable action) {
         if (isEndingRound) {
@@ -147,7 +147,7 @@ public final class Loop {
         }
         roundEnds.add(action);
         if (roundEnds.size() == 1) {
-            thread.beforePoll(roundEnd);
+            thread.atRoundEnd(roundEnd);
         }
     }
 

@@ -7,8 +7,8 @@ public interface LoopThread {
     /** Has the thread run {@code task} after what it was given before. Any thread may call this. */
     void execute(Runnable task);
 
-    /** Runs {@code task} before the thread next polls its sockets. To be called on the thread itself. */
-    default void beforePoll(Runnable task) {
+    /** Runs {@code task} when the thread has no more input, or after a few polls. On the thread itself. */
+    default void atRoundEnd(Runnable task) {
         execute(task);
     }
 

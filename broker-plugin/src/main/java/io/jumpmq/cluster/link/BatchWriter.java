@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records over a lane in batches, the last of which ends with the loop's round. Each batch carries its sequence number and
+ * Sends records over a lane in batches, which leave when the loop's round ends. Each batch carries its sequence number and
  * the receiver's incarnation. A large one is sent in fragments.
  */
 public class BatchWriter {
@@ -87,7 +87,7 @@ public class BatchWriter {
         unfinished--;
         if (batch != null && batch.readableBytes() >= BATCH_BYTES) {
             wake();
-            send();
+            seal();
         }
     }
 
@@ -115,6 +115,11 @@ public class BatchWriter {
     }
 
     private void send() {
+        seal();
+        goOn();
+    }
+
+    private void seal() {
         ByteBuf buffer = batch;
         Lane to = lane;
         if (to != null && unfinished > 0) {
@@ -134,7 +139,6 @@ public class BatchWriter {
             buffer.writeInt(checksum(buffer, start, buffer.writerIndex() - start));
         }
         waiting.add(buffer);
-        goOn();
     }
 
     static int checksum(ByteBuf buffer, int start, int length) {

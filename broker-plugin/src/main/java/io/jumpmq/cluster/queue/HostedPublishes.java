@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/** Passes a remote origin's publishes to this node's leaders, and reports their outcomes at the end of each turn. */
+/** Passes a remote origin's publishes to this node's leaders, and reports their outcomes at the end of each round. */
 final class HostedPublishes {
 
     private final Broker broker;
@@ -152,7 +152,7 @@ final class HostedPublishes {
         outbox.answer(in.readLong(), new QueueReply.Answered<>(isAwaited), ByteBuf::writeBoolean);
     }
 
-    /** Called at the end of each turn. */
+    /** Called at the end of each round. */
     void writeAnswers() {
         unflushed.forEach(OutcomeRun::flush);
         unflushed.clear();

@@ -17,7 +17,7 @@ final class Outbox extends BatchWriter {
 
     private boolean speaksVersion3;
 
-    /** @param last writes what was collected during a turn, when the turn ends */
+    /** @param last writes what was collected during a round, when the round ends */
     Outbox(Loop loop, Runnable last) {
         super(loop, last);
     }

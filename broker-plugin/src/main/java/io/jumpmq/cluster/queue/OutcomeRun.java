@@ -17,7 +17,7 @@ final class OutcomeRun implements Publication.Settlement {
     private int count;
     private boolean isClosed;
 
-    /** @param unflushed the runs that the lane flushes at the end of the turn */
+    /** @param unflushed the runs that the lane flushes at the end of the round */
     OutcomeRun(long queue, Outbox outbox, List<OutcomeRun> unflushed) {
         this.queue = queue;
         this.outbox = outbox;

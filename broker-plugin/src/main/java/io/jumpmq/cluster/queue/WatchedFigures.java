@@ -58,7 +58,7 @@ final class WatchedFigures {
     private void check() {
         isScheduled = false;
         sent.replaceAll(this::sendIfChanged);
-        outbox.wake(); // The end of the turn reports an alarm that has begun since.
+        outbox.wake(); // The end of the round reports an alarm that has begun since.
         schedule();
     }
 

@@ -76,6 +76,8 @@ final class FollowerLane implements LaneHandler {
     private final Map<Long, Session> waiting = new HashMap<>();
 
     private boolean isFull;
+    private boolean isFlushDue;
+    private long marked;
 
     FollowerLane(ReplicaLoop shared, Incarnation leader) {
         this.shared = shared;
@@ -118,7 +120,7 @@ final class FollowerLane implements LaneHandler {
             switch (type) {
                 case BEGIN -> begin(new Session(id, in));
                 case END -> end(id);
-                case MARK -> flush(in.readLong());
+                case MARK -> mark(in.readLong());
                 case PING -> {
                     Protocol.begin(out, Protocol.Response.PONG, 0);
                     out.end();
@@ -204,7 +206,18 @@ final class FollowerLane implements LaneHandler {
         out.end();
     }
 
-    private void flush(long offset) {
+    /** The marks that all lanes receive in one round share a flush. An answer also covers a lane's earlier marks. */
+    private void mark(long offset) {
+        marked = offset;
+        if (!isFlushDue) {
+            isFlushDue = true;
+            shared.loop.atRoundEnd(this::flush);
+        }
+    }
+
+    private void flush() {
+        isFlushDue = false;
+        long offset = marked;
         shared.node.store().whenFlushed(shared.loop, () -> {
             Protocol.begin(out, Protocol.Response.HAVE, 0).writeLong(offset);
             out.end();

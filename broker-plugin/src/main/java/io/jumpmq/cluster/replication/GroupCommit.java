@@ -21,6 +21,7 @@ final class GroupCommit {
     private int flushesInFlight;
     private boolean isRequested;
     private boolean isTimerSet;
+    private long deadlineMillis;
 
     /** @param flush flushes this node's store, and then runs the action on the loop */
     GroupCommit(Loop loop, Consumer<Runnable> flush) {
@@ -30,14 +31,14 @@ final class GroupCommit {
 
     /** Includes a queue in the next commit. */
     void add(Safety queue) {
+        setDeadline();
         queues.add(queue);
-        setTimer();
     }
 
     /** Includes a lane in the next commit. */
     void add(LeaderLane lane) {
+        setDeadline();
         lanes.add(lane);
-        setTimer();
     }
 
     /** A queue waits for the next commit. */
@@ -54,16 +55,35 @@ final class GroupCommit {
         }
     }
 
-    private void setTimer() {
-        if (!isTimerSet) {
-            isTimerSet = true;
-            loop.scheduleTick(this::onTimer, MAX_DELAY_MILLIS);
+    private boolean isEmpty() {
+        return queues.isEmpty() && lanes.isEmpty();
+    }
+
+    private void setDeadline() {
+        if (isEmpty()) {
+            deadlineMillis = loop.nowMillis() + MAX_DELAY_MILLIS;
+            setTimer();
         }
     }
 
+    private void setTimer() {
+        if (!isTimerSet) {
+            isTimerSet = true;
+            loop.schedule(this::onTimer, deadlineMillis - loop.nowMillis());
+        }
+    }
+
+    /** The timer may have been set for an earlier commit. */
     private void onTimer() {
         isTimerSet = false;
-        loop.atRoundEnd(this::commit);
+        if (isEmpty()) {
+            return;
+        }
+        if (loop.nowMillis() < deadlineMillis) {
+            setTimer();
+        } else {
+            loop.atRoundEnd(this::commit);
+        }
     }
 
     private void commit() {

@@ -62,6 +62,18 @@ class GroupCommitTest extends ThreeReplicas {
     }
 
     @Test
+    void theTimerOfAnEarlierCommitDoesNotHurryTheNext() {
+        a.publish("1");
+        a.node.advance(GroupCommit.MAX_DELAY_MILLIS - 1);
+        a.take(Settlement.ACK);
+        a.node.advance(1);
+        assertThat(stored(b)).isEqualTo(1);
+
+        a.node.advance(GroupCommit.MAX_DELAY_MILLIS - 1);
+        assertThat(stored(b)).isZero();
+    }
+
+    @Test
     void theLastAcknowledgementIsSentAfterTheDelay() {
         a.publish("1");
         pass(100);
