@@ -134,17 +134,22 @@ class HomeCongestionTest {
         assertThat(toFar.isPaused()).isFalse();
     }
 
+    /** Each has its own body, because a link sends a repeated body only once per round. */
+    private static Message newReply() {
+        return new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1 << 20]);
+    }
+
     @Test
     void directRepliesDoNotPileUpWithoutBound() {
-        Message reply =
-                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1 << 20]);
         nodes.stall();
         for (int i = 0; i < 32; i++) {
-            assertThat(nodes.reply(reply).dropped()).isZero();
+            assertThat(nodes.reply(newReply()).dropped()).isZero();
         }
-        assertThat(nodes.reply(reply).dropped()).isOne();
+        assertThat(nodes.reply(newReply()).dropped()).isOne();
         nodes.goOn();
-        assertThat(nodes.reply(reply).dropped()).as("when they have arrived").isOne();
+        assertThat(nodes.reply(newReply()).dropped())
+                .as("when they have arrived")
+                .isOne();
     }
 
     @Test
