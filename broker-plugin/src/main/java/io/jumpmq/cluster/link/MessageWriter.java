@@ -58,7 +58,7 @@ public final class MessageWriter {
     }
 
     /** Lets go of the last body. */
-    public void endTurn() {
+    public void endRound() {
         body = null;
     }
 

@@ -386,8 +386,8 @@ final class HostedDeliveries {
                         new Delivery(stub, position, attempt, 0, 0)));
     }
 
-    void endTurn() {
-        writer.endTurn();
+    void endRound() {
+        writer.endRound();
     }
 
     void annotate(ByteBuf in, Function<ByteBuf, Message> messages) {

@@ -85,7 +85,7 @@ final class OriginLane implements LaneHandler {
         this.link = link;
         this.peer = link.peer();
         this.loop = link.loop();
-        this.outbox = new Outbox(loop, this::endTurn);
+        this.outbox = new Outbox(loop, this::endRound);
         this.batches = new BatchReader(peer.self());
         this.reader = new MessageReader(peer.formats());
         this.publishes = new SentPublishes(loop);
@@ -327,9 +327,9 @@ final class OriginLane implements LaneHandler {
         outbox.end();
     }
 
-    private void endTurn() {
+    private void endRound() {
         writeAcknowledged();
-        publishes.endTurn();
+        publishes.endRound();
     }
 
     private void writeAcknowledged() {

@@ -93,7 +93,7 @@ final class QueueHost implements LaneHandler {
         this.visitors = visitors;
         this.broker = broker;
         this.loop = loop;
-        this.outbox = new Outbox(loop, this::endTurn);
+        this.outbox = new Outbox(loop, this::endRound);
         this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
         this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats, publishes.adapter());
@@ -105,9 +105,9 @@ final class QueueHost implements LaneHandler {
                         .count(DropReason.QUEUE_DELETED, "a queue that another node still routed to", 1));
     }
 
-    private void endTurn() {
+    private void endRound() {
         publishes.writeAnswers();
-        deliveries.endTurn();
+        deliveries.endRound();
     }
 
     @Override

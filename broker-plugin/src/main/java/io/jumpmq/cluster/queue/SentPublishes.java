@@ -53,8 +53,8 @@ final class SentPublishes {
         count(out.writerIndex() - start);
     }
 
-    void endTurn() {
-        writer.endTurn();
+    void endRound() {
+        writer.endRound();
     }
 
     private void count(int bytes) {

@@ -82,7 +82,7 @@ final class FollowerLane implements LaneHandler {
     FollowerLane(ReplicaLoop shared, Incarnation leader) {
         this.shared = shared;
         this.leader = leader;
-        this.out = new BatchWriter(shared.loop, true, writer::endTurn);
+        this.out = new BatchWriter(shared.loop, true, writer::endRound);
         this.batches = new BatchReader(shared.node.incarnation(), true);
         this.reader = new MessageReader(shared.formats);
     }

@@ -229,7 +229,7 @@ final class LeaderLane implements LaneHandler {
         if (open == null) {
             return;
         }
-        open.writer.endTurn();
+        open.writer.endRound();
         if (otherBytes > MAX_OTHER_BYTES && sent - flushed > 2L * shared.limits.laneBytes() && marked > flushed) {
             open.lane.close("the follower does not keep up");
         } else if (isMarkDue || sent - marked >= shared.limits.laneBytes() / MARKS_PER_WINDOW) {
