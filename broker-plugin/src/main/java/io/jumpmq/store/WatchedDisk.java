@@ -2,7 +2,6 @@ package io.jumpmq.store;
 
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.FileKey;
-import io.jumpmq.store.disk.FileWatch;
 import io.jumpmq.store.disk.ForwardingDisk;
 import io.jumpmq.store.messages.SegmentSummary;
 import java.io.IOException;
@@ -39,13 +38,14 @@ final class WatchedDisk extends ForwardingDisk {
     }
 
     private File watch(File file) throws IOException {
-        FileWatch watch = new FileWatch(directory, file.name());
-        keys.put(file.name(), watch.key());
+        Path path = directory.resolve(file.name());
+        FileKey key = FileKey.of(path);
+        keys.put(file.name(), key);
         return new ForwardingFile(file) {
             @Override
             public void flush() throws IOException {
                 super.flush();
-                watch.check();
+                key.require(path);
             }
         };
     }
