@@ -568,15 +568,16 @@ const scenarios = {
     await api('POST', ['exchanges', '/', 'amq.default', 'publish'], {
       routing_key: 'heavy', payload: 'x'.repeat(3 << 20), payload_encoding: 'string', properties: {},
     });
+    // The body counts as a whole heap region, 4 MiB.
     // On every page, definitions too, which asks for nothing itself.
     for (const name of ['overview', 'rings', 'connections', 'queues', 'exchanges', 'users', 'policies', 'vhosts', 'definitions']) {
       await window.visit(name);
-      await page.locator('.alarm', {hasText: /^Memory alarm: publishers are blocked\. Messages use 3(\.\d)? MiB of memory; the limit is 1 MiB\./}).waitFor();
+      await page.locator('.alarm', {hasText: /^Memory alarm: publishers are blocked\. Messages use 4(\.\d)? MiB of memory; the limit is 1 MiB\./}).waitFor();
     }
     await page.locator('.alarm').getByRole('link').click();
     await page.locator('.badge', {hasText: 'memory alarm'}).waitFor();
     await page.getByRole('table', {name: 'Memory by category'}).getByText('Messages in queues').waitFor();
-    await page.locator('.facts div', {hasText: /^Message memory \/ high watermark3(\.\d)? MiB of 1 MiB$/}).waitFor();
+    await page.locator('.facts div', {hasText: /^Message memory \/ high watermark4(\.\d)? MiB of 1 MiB$/}).waitFor();
     // Settings and log, which only administrators see.
     const settings = page.getByRole('table', {name: 'Settings'});
     await settings.getByText('********').waitFor();
