@@ -16,6 +16,9 @@ final class QueueClient implements SimulatedClient.Listener {
     /** A body is the message's name, this character, and padding. */
     static final char END_OF_NAME = '|';
 
+    /** In the reason with which a node behind a cut link disconnects its clients. */
+    private static final String CUT_LINK = "a queue is unreachable, and this node's link";
+
     private static final int CHANNEL = 1;
     private static final FieldTable PROPERTIES =
             FieldTable.of(Map.of("capabilities", FieldTable.of(Map.of("consumer_cancel_notify", true))));
@@ -215,6 +218,10 @@ final class QueueClient implements SimulatedClient.Listener {
             if (!isPurging) { // A purge that a lost leader may have done cannot be repeated.
                 cluster.refused(this, method.toString());
             }
+            close();
+        } else if (method instanceof Method.ConnectionClose closed
+                && closed.replyText().contains(CUT_LINK)) {
+            cluster.refused(this, method.toString());
             close();
         }
     }
