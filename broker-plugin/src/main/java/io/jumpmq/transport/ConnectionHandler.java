@@ -324,6 +324,17 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
+    /** As {@link #shutDown}, but through the loop's mailbox, so that no later cancel of a consumer overtakes it. */
+    void evict(String reason) {
+        loop.submit(this::onEvicted, reason);
+    }
+
+    private void onEvicted(String reason) {
+        if (connection != null) {
+            connection.shutDown(reason);
+        }
+    }
+
     boolean isOf(String name) {
         return name.equals(user);
     }
