@@ -165,16 +165,18 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     /** Runs something for this connection: a defect met there ends it, and harms no other. */
     private void run(Runnable action) {
-        loop.run(() -> {
-            try {
-                action.run();
-            } catch (RuntimeException | Error e) {
-                if (connection == null) {
-                    throw e;
-                }
-                connection.defect(e);
+        loop.run(() -> runInTurn(action));
+    }
+
+    private void runInTurn(Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException | Error e) {
+            if (connection == null) {
+                throw e;
             }
-        });
+            connection.defect(e);
+        }
     }
 
     @Override
@@ -326,7 +328,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     /** As {@link #shutDown}, but through the loop's mailbox, so that no later cancel of a consumer overtakes it. */
     void evict(String reason) {
-        loop.submit(this::onEvicted, reason);
+        loop.submit(this::runInTurn, (Runnable) () -> onEvicted(reason));
     }
 
     private void onEvicted(String reason) {
