@@ -207,7 +207,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     public void close(ConnectionId connection, String reason) {
         ConnectionHandler handler = byNumber.get(connection.number());
         if (handler != null) {
-            handler.evict(reason);
+            handler.shutDown(reason);
         }
     }
 

@@ -313,25 +313,13 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
                 counters.writes()));
     }
 
+    /** Goes through the loop's mailbox, so that no later cancel of a consumer overtakes the close. */
     @Override
     public void shutDown(String reason) {
-        ChannelHandlerContext ctx = context;
-        if (ctx != null) {
-            ctx.executor()
-                    .execute(() -> run(() -> {
-                        if (connection != null) {
-                            connection.shutDown(reason);
-                        }
-                    }));
-        }
+        loop.submit(this::runInTurn, (Runnable) () -> onShutDown(reason));
     }
 
-    /** As {@link #shutDown}, but through the loop's mailbox, so that no later cancel of a consumer overtakes it. */
-    void evict(String reason) {
-        loop.submit(this::runInTurn, (Runnable) () -> onEvicted(reason));
-    }
-
-    private void onEvicted(String reason) {
+    private void onShutDown(String reason) {
         if (connection != null) {
             connection.shutDown(reason);
         }
