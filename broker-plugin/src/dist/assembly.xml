@@ -76,7 +76,11 @@
         <include>stats-tests/results/*</include>
       </includes>
       <excludes>
-        <exclude>docs/examples/*.sh</exclude>
+        <!-- These need a clone. -->
+        <exclude>docs/examples/cluster.sh</exclude>
+        <exclude>docs/examples/day.sh</exclude>
+        <exclude>docs/examples/nodes.sh</exclude>
+        <exclude>docs/examples/routers.sh</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
