@@ -15,7 +15,7 @@
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
 #   BASELINE           another launcher for single and tls; the comparison is printed, not published
-#   ROUNDS             default 3
+#   ROUNDS             default 5
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
 #   BACKLOG            the messages in the backlog of single (default 100000)
@@ -85,7 +85,7 @@ driver() {
     ulimit -n "$(ulimit -Hn)"
     # With a trap, the shell waits until an interrupted suite has written the page.
     trap : INT TERM
-    ROUNDS=${ROUNDS:-3} WARM_UP=${WARM_UP:-60} DURATION=${DURATION:-3} BACKLOG=${BACKLOG:-100000} \
+    ROUNDS=${ROUNDS:-5} WARM_UP=${WARM_UP:-60} DURATION=${DURATION:-3} BACKLOG=${BACKLOG:-100000} \
         MINUTES=${MINUTES:-60} BASE=${BASE:-27200} \
         java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
         -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \

@@ -23,6 +23,7 @@ final class Quorum {
                 new Titled("Quorum, consumed", load("-y 48", CPU, RATE_IN)),
                 new Titled("Quorum, at most 2,000 a second", load("-y 48 -r 1000", CPU, RATE_IN)),
                 new Titled("Quorum, 100 a second", load("-y 48 -r 50", CPU, RATE_IN, MEDIAN_CONFIRM, P99_CONFIRM)),
+                new Titled("Quorum, 100 a second, no consumer", load("-y 0 -r 50", MEDIAN_CONFIRM, P99_CONFIRM)),
                 new Titled("Quorum, no consumer", load("-y 0", CPU, RATE_IN)),
                 new Titled("Quorum, leader killed", new Failover()));
         Contestant.compare(
