@@ -1,5 +1,6 @@
 package io.jumpmq.bench.soak;
 
+import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
@@ -80,11 +81,16 @@ final class Traffic {
 
     private void settle(Channel channel, Delivery delivery) throws IOException {
         long tag = delivery.getEnvelope().getDeliveryTag();
-        if (Clients.random(REJECT_ONE_IN) == 0) {
-            channel.basicReject(tag, true);
-        } else {
-            missing.remove(delivery.getProperties().getMessageId());
-            channel.basicAck(tag, false);
+        try {
+            if (Clients.random(REJECT_ONE_IN) == 0) {
+                channel.basicReject(tag, true);
+            } else {
+                missing.remove(delivery.getProperties().getMessageId());
+                channel.basicAck(tag, false);
+            }
+        } catch (AlreadyClosedException e) {
+            // The broker requeues the message. If this threw, the client would reuse the channel before its close-ok.
+            consuming.remove(channel);
         }
     }
 
