@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The exclusions that docs/install.md offers to programs that embed a broker without HTTP listeners. */
+/** The exclusions that docs/plugins.md offers to programs that embed a broker without HTTP listeners. */
 class ExcludedLibrariesTest {
     /** The three documented groups, and the libraries that only Undertow brings. */
     private static final Pattern EXCLUDED =

@@ -195,7 +195,7 @@ public final class ElasticCommands {
             description = {
                 "Sets the weights of named members of an elastic queue, and shows the share of keys that moves.",
                 "These weights override the consumers' own, and stay until they are unset.",
-                "Asks for confirmation if more keys would move than --ask-above allows."
+                "Asks for confirmation if more keys or messages would move than --ask-above allows."
             })
     private static final class SetWeights extends OfWeights {
         @Parameters(index = "1..*", paramLabel = "ID=WEIGHT", description = "The new weights, by x-member-id.")
