@@ -2,8 +2,10 @@ package io.jumpmq.transport;
 
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.SteadyClock;
+import io.jumpmq.broker.loop.Timer;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -11,7 +13,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A loop of the broker on an event loop of Netty's. */
-@SuppressWarnings("FutureReturnValueIgnored") // A task of the loop tells of its failure itself.
 final class NettyLoopThread implements LoopThread {
     private static final Logger LOG = LoggerFactory.getLogger(NettyLoopThread.class);
 
@@ -29,7 +30,11 @@ final class NettyLoopThread implements LoopThread {
 
     @Override
     public void execute(Runnable task) {
-        unlessStopped(() -> eventLoop.execute(task));
+        try {
+            eventLoop.execute(task);
+        } catch (RejectedExecutionException e) {
+            ignoreIfStopped(e);
+        }
     }
 
     @Override
@@ -38,18 +43,20 @@ final class NettyLoopThread implements LoopThread {
     }
 
     @Override
-    public void schedule(Runnable task, long delayMillis) {
-        unlessStopped(() -> eventLoop.schedule(task, delayMillis, TimeUnit.MILLISECONDS));
+    public Timer schedule(Runnable task, long delayMillis) {
+        try {
+            Future<?> scheduled = eventLoop.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+            return () -> scheduled.cancel(false);
+        } catch (RejectedExecutionException e) {
+            ignoreIfStopped(e);
+            return Timer.NONE;
+        }
     }
 
     /** When the broker stops, the store still has something to tell when nobody listens any more. */
-    private void unlessStopped(Runnable request) {
-        try {
-            request.run();
-        } catch (RejectedExecutionException e) {
-            if (!eventLoop.isShuttingDown()) {
-                throw e;
-            }
+    private void ignoreIfStopped(RejectedExecutionException rejection) {
+        if (!eventLoop.isShuttingDown()) {
+            throw rejection;
         }
     }
 

@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.runtime.MessageStore;
 import io.jumpmq.plugin.ExchangeType;
@@ -28,7 +29,9 @@ class RecoveryTest {
         public void execute(Runnable task) {}
 
         @Override
-        public void schedule(Runnable task, long delayMillis) {}
+        public Timer schedule(Runnable task, long delayMillis) {
+            return Timer.NONE;
+        }
 
         @Override
         public long nowMillis() {

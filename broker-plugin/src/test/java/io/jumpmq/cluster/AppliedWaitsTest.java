@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -107,8 +108,9 @@ class AppliedWaitsTest implements AppliedWaits.Members, LoopThread {
     }
 
     @Override
-    public void schedule(Runnable task, long delayMillis) {
+    public Timer schedule(Runnable task, long delayMillis) {
         time.after(delayMillis, task);
+        return Timer.NONE;
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
 import io.microraft.model.impl.log.DefaultLogEntryOrBuilder;
 import io.microraft.model.impl.message.DefaultAppendEntriesRequestOrBuilder;
@@ -55,7 +56,9 @@ class EngineTest {
         }
 
         @Override
-        public void schedule(Runnable task, long delayMillis) {}
+        public Timer schedule(Runnable task, long delayMillis) {
+            return Timer.NONE;
+        }
 
         @Override
         public long nowMillis() {

@@ -1,6 +1,7 @@
 package io.jumpmq.simulation;
 
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,12 +30,12 @@ public final class Simulation {
 
     private record Task(long order, Runnable action) {}
 
-    private record Timer(long dueMillis, long order, Actor actor, Runnable action) {}
+    private record Due(long dueMillis, long order, Actor actor, Runnable action) {}
 
     private final @Nullable SplittableRandom random;
     private final List<Actor> actors = new ArrayList<>();
-    private final PriorityQueue<Timer> timers =
-            new PriorityQueue<>(Comparator.comparingLong(Timer::dueMillis).thenComparingLong(Timer::order));
+    private final PriorityQueue<Due> timers =
+            new PriorityQueue<>(Comparator.comparingLong(Due::dueMillis).thenComparingLong(Due::order));
     private long nowMillis;
     private long asked;
 
@@ -55,6 +56,11 @@ public final class Simulation {
 
     public long nowMillis() {
         return nowMillis;
+    }
+
+    /** How many timers of all actors are pending. */
+    public int pendingTimers() {
+        return timers.size();
     }
 
     /** Somebody who does one thing at a time, in the order in which it was asked for. */
@@ -83,12 +89,14 @@ public final class Simulation {
         }
 
         /** Has something done later; or in its turn, if it is due already. */
-        public void schedule(Runnable task, long delayMillis) {
-            if (delayMillis <= 0) {
+        public Timer schedule(Runnable task, long delayMillis) {
+            if (delayMillis <= 0 || gone) {
                 execute(task);
-            } else if (!gone) {
-                timers.add(new Timer(Math.addExact(nowMillis, delayMillis), asked++, this, task));
+                return Timer.NONE;
             }
+            Due due = new Due(Math.addExact(nowMillis, delayMillis), asked++, this, task);
+            timers.add(due);
+            return () -> timers.remove(due);
         }
 
         /** Does one thing; false when there is nothing to do. */
@@ -140,8 +148,8 @@ public final class Simulation {
                 }
 
                 @Override
-                public void schedule(Runnable task, long delayMillis) {
-                    Actor.this.schedule(task, delayMillis);
+                public Timer schedule(Runnable task, long delayMillis) {
+                    return Actor.this.schedule(task, delayMillis);
                 }
 
                 @Override
@@ -251,7 +259,7 @@ public final class Simulation {
 
     private void fireTimers(long millis) {
         standStill(millis);
-        for (Timer timer = timers.peek(); timer != null && timer.dueMillis <= nowMillis; timer = timers.peek()) {
+        for (Due timer = timers.peek(); timer != null && timer.dueMillis <= nowMillis; timer = timers.peek()) {
             timers.remove(timer);
             timer.actor.execute(timer.action);
         }

@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.MessageQueue;
@@ -72,8 +73,9 @@ class DiskStoreTest {
 
         @Override
         @SuppressWarnings("FutureReturnValueIgnored")
-        public void schedule(Runnable task, long delayMillis) {
+        public Timer schedule(Runnable task, long delayMillis) {
             executor.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+            return Timer.NONE;
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.log.ReplicaLog;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -172,7 +173,7 @@ final class SteppedReplica implements LogListener, LoopThread {
     }
 
     @Override
-    public void schedule(Runnable task, long delayMillis) {
+    public Timer schedule(Runnable task, long delayMillis) {
         throw new AssertionError("a log sets no timers");
     }
 

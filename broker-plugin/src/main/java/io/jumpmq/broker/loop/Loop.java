@@ -107,14 +107,16 @@ public final class Loop {
         deliver(batch);
     }
 
-    /** Runs {@code action} in a turn of its own in about {@code delayMillis}. */
-    public void schedule(Runnable action, long delayMillis) {
-        thread.schedule(() -> run(action), delayMillis);
+    /** Runs {@code action} in a turn of its own in about {@code delayMillis}, unless the timer is cancelled. See also {@link Timers}. */
+    public Timer schedule(Runnable action, long delayMillis) {
+        Scheduled scheduled = new Scheduled(action);
+        scheduled.pending = thread.schedule(scheduled, delayMillis);
+        return scheduled;
     }
 
     /** Runs {@code action} when the machine's clock shows the next multiple of a period: so all that is done now and then shares its wake-ups. */
-    public void scheduleTick(Runnable action, long periodMillis) {
-        schedule(action, periodMillis - Math.floorMod(wallMillis(), periodMillis));
+    public Timer scheduleTick(Runnable action, long periodMillis) {
+        return schedule(action, periodMillis - Math.floorMod(wallMillis(), periodMillis));
     }
 
     /** Runs something that comes from outside, such as a socket's event, as one turn. */
@@ -295,6 +297,33 @@ public final class Loop {
     @Override
     public String toString() {
         return "loop-" + index;
+    }
+
+    /** Drops its action when it runs or is cancelled: the thread may have queued it already, and its owner may keep it. */
+    private final class Scheduled implements Runnable, Timer {
+        private @Nullable Runnable action;
+        private Timer pending = NONE;
+
+        Scheduled(Runnable action) {
+            this.action = action;
+        }
+
+        @Override
+        public void run() {
+            Runnable due = action;
+            action = null;
+            pending = NONE;
+            if (due != null) {
+                Loop.this.run(due);
+            }
+        }
+
+        @Override
+        public void cancel() {
+            action = null;
+            pending.cancel();
+            pending = NONE;
+        }
     }
 
     /** Receivers and their messages in turn, for one target. */

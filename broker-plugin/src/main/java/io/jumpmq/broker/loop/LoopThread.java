@@ -12,8 +12,12 @@ public interface LoopThread {
         execute(task);
     }
 
-    /** Has the thread run {@code task} in about {@code delayMillis}. To be called on the thread itself. */
-    void schedule(Runnable task, long delayMillis);
+    /**
+     * Has the thread run {@code task} in about {@code delayMillis}. To be called on the thread itself.
+     *
+     * @return removes the task from the thread's timers; a task that is already due may still run
+     */
+    Timer schedule(Runnable task, long delayMillis);
 
     /** Milliseconds since 1970, by a clock that does not jump: for what is due after a while. */
     long nowMillis();

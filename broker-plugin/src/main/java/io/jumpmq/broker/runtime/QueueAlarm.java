@@ -1,9 +1,10 @@
 package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
 
-/** Has a queue do what is due at its deadlines. On the queue's loop. */
+/** Keeps one timer for a queue's next deadline. On the queue's loop. */
 final class QueueAlarm {
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -11,8 +12,8 @@ final class QueueAlarm {
     private final QueueMailbox mailbox;
     private final MessageQueue core;
 
-    /** When the earliest timer fires. Timers cannot be cancelled, so later ones may be set too. */
-    private long earliestMillis = NEVER;
+    private Timer timer = Timer.NONE;
+    private long dueMillis = NEVER;
 
     QueueAlarm(Loop loop, QueueMailbox mailbox, MessageQueue core) {
         this.loop = loop;
@@ -20,20 +21,19 @@ final class QueueAlarm {
         this.core = core;
     }
 
-    /** Sets a timer for the queue's next deadline, unless an earlier one is set. */
+    /** Moves the timer to an earlier deadline. A later deadline, which each message may bring, waits until the timer fires. */
     void update() {
         long deadline = core.nextDeadline();
-        if (deadline < earliestMillis) {
-            earliestMillis = deadline;
+        if (deadline < dueMillis) {
+            dueMillis = deadline;
             long now = loop.nowMillis();
-            loop.schedule(() -> mailbox.run(() -> fire(deadline)), deadline > now ? deadline - now : 0);
+            timer.cancel();
+            timer = mailbox.schedule(this::fire, deadline > now ? deadline - now : 0);
         }
     }
 
-    private void fire(long dueMillis) {
-        if (dueMillis == earliestMillis) { // If an overtaken timer set another, their number would grow.
-            earliestMillis = NEVER;
-        }
+    private void fire() {
+        dueMillis = NEVER;
         core.tick(loop.nowMillis());
     }
 }

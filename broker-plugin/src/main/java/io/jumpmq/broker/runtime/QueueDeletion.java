@@ -143,7 +143,7 @@ final class QueueDeletion {
 
     private void deleteUnusedLater(UnusedReason reason, long delayMillis) {
         int disuse = disuses;
-        ownerLoop.schedule(() -> mailbox.run(() -> deleteIfStillUnused(reason, disuse)), delayMillis);
+        mailbox.schedule(() -> deleteIfStillUnused(reason, disuse), delayMillis);
     }
 
     private void deleteIfStillUnused(UnusedReason reason, int disuse) {
@@ -173,7 +173,7 @@ final class QueueDeletion {
     /** A refusal means that the epoch has ended, so the first proposal cannot be applied any more either. */
     private void retryWhileInDoubt(Command deletion, String user) {
         if (state == State.IN_DOUBT) {
-            ownerLoop.schedule(
+            mailbox.schedule(
                     () -> submit(deletion, user, outcome -> {
                         if (state == State.IN_DOUBT && outcome instanceof Outcome.Refused) {
                             state = State.OPEN;
@@ -214,6 +214,7 @@ final class QueueDeletion {
     /** The catalog no longer has the queue on this node. */
     void deleted() {
         state = State.DELETED;
+        mailbox.closeTimers();
         for (Hold hold : Hold.values()) {
             mailbox.release(hold);
         }

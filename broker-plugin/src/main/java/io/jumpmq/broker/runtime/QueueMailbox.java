@@ -3,6 +3,8 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.loop.Timers;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.Set;
@@ -20,6 +22,7 @@ final class QueueMailbox {
     private record Waiting(Runnable work, Runnable ifClosed, int bytes) {}
 
     private final Loop loop;
+    private final Timers timers;
     private final MemoryBudget memory;
     private final Runnable afterWork;
     private final Receiver<Runnable> run = this::run;
@@ -31,6 +34,7 @@ final class QueueMailbox {
     /** @param afterWork runs after each piece of work */
     QueueMailbox(Loop loop, MemoryBudget memory, Runnable afterWork) {
         this.loop = loop;
+        this.timers = new Timers(loop);
         this.memory = memory;
         this.afterWork = afterWork;
     }
@@ -88,6 +92,16 @@ final class QueueMailbox {
         }
     }
 
+    /** Runs work after a delay, unless the queue has resigned or been deleted by then. */
+    Timer schedule(Runnable work, long delayMillis) {
+        return timers.schedule(() -> run(work), delayMillis);
+    }
+
+    /** Cancels all scheduled work, now and later, so that no timer keeps a queue that has ended in the heap. */
+    void closeTimers() {
+        timers.close();
+    }
+
     void hold(Hold reason) {
         holds.add(reason);
         isOpen = false;
@@ -106,6 +120,7 @@ final class QueueMailbox {
     void close() {
         isOpen = false;
         isClosed = true;
+        closeTimers();
         runWaiting();
     }
 

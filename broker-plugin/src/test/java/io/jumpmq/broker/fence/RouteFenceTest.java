@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
@@ -100,8 +101,9 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Override
-    public void schedule(Runnable task, long delayMillis) {
+    public Timer schedule(Runnable task, long delayMillis) {
         timers.add(task);
+        return () -> timers.remove(task);
     }
 
     @Override

@@ -119,6 +119,38 @@ class LoopTest {
     }
 
     @Test
+    void aCancelledTimerLeavesTheThreadAndDoesNotRunEvenIfItWasDue() {
+        Timer timer = first.schedule(() -> events.add("cancelled"), 10);
+        Runnable due = firstThread.timers.get(0);
+
+        timer.cancel();
+        due.run();
+
+        assertThat(firstThread.timers).isEmpty();
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void closingAnOwnersTimersCancelsThePendingOnesAndAllLaterOnes() {
+        Timers timers = new Timers(first);
+        List<Timer> set = new ArrayList<>();
+        for (String name : List.of("a", "b", "c", "d", "e")) {
+            set.add(timers.schedule(() -> events.add(name), 10));
+        }
+        firstThread.timers.remove(4).run();
+        firstThread.timers.remove(1).run();
+        set.get(1).cancel();
+        set.get(2).cancel();
+        assertThat(firstThread.timers).hasSize(2);
+
+        timers.close();
+        timers.schedule(() -> events.add("late"), 10);
+
+        assertThat(firstThread.timers).isEmpty();
+        assertThat(events).containsExactly("e", "b");
+    }
+
+    @Test
     void aFailureStopsNobodyElse() {
         first.run(() -> {
             first.send(
@@ -176,7 +208,7 @@ class LoopTest {
             }
 
             @Override
-            public void schedule(Runnable task, long delayMillis) {
+            public Timer schedule(Runnable task, long delayMillis) {
                 throw new UnsupportedOperationException("nothing is scheduled here");
             }
 

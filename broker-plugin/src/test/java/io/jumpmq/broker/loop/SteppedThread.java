@@ -19,8 +19,9 @@ public final class SteppedThread implements LoopThread {
     }
 
     @Override
-    public void schedule(Runnable task, long delayMillis) {
+    public Timer schedule(Runnable task, long delayMillis) {
         timers.add(task);
+        return () -> timers.remove(task);
     }
 
     @Override

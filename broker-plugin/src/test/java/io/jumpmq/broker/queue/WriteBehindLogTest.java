@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -62,9 +63,10 @@ class WriteBehindLogTest {
         }
 
         @Override
-        public void schedule(Runnable task, long delayMillis) {
+        public Timer schedule(Runnable task, long delayMillis) {
             assertThat(timers).as("one timer at a time").isEmpty();
             timers.put(test.now + delayMillis, task);
+            return Timer.NONE;
         }
 
         @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links.Service;
@@ -33,8 +34,8 @@ class SimulatedLinksTest {
         }
 
         @Override
-        public void schedule(Runnable task, long delayMillis) {
-            actor.schedule(task, delayMillis);
+        public Timer schedule(Runnable task, long delayMillis) {
+            return actor.schedule(task, delayMillis);
         }
 
         @Override
