@@ -33,7 +33,7 @@ public final class ClusterRecord {
     public static final int MAX_MEMBERS = 7;
 
     /** The newest rules of deciding that this software knows. Other rules are followed only when all members know them. */
-    public static final int CATALOG_VERSION = 5;
+    public static final int CATALOG_VERSION = 6;
 
     /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
     public static final int NODE_LIFECYCLE = 3;
