@@ -8,6 +8,7 @@ import io.jumpmq.app.logging.LogSettings;
 import io.jumpmq.app.logging.RecentLog;
 import io.jumpmq.app.plugins.Plugins;
 import io.jumpmq.app.startup.NodeName;
+import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.http.LocalLoginFiles;
 import io.jumpmq.config.ConfigException;
 import io.jumpmq.config.Options;
@@ -182,7 +183,7 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     private static int refuse(String reason) {
-        System.err.println("jumpmq: " + reason.replace("\n", "\njumpmq: "));
+        System.err.println("jumpmq: " + InertWriter.escape(reason).replace("\n", "\njumpmq: "));
         return REFUSED;
     }
 

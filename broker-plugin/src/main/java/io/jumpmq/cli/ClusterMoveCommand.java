@@ -75,11 +75,11 @@ final class ClusterMoveCommand implements Callable<Integer> {
         client.put(path + "/home?await=all", Map.of("node", to));
         JsonNode document = client.get(path);
         while (!isNotAwaited && document.path("move").isObject()) {
-            progress(left(document.path("move")));
+            console.showProgress(left(document.path("move")));
             Thread.sleep(POLL_MILLIS);
             document = client.get(path);
         }
-        progress("");
+        console.showProgress("");
         boolean isDone = !document.path("move").isObject();
         String home =
                 document.path("move").path("to").asText(document.path("node").asText());
@@ -118,12 +118,5 @@ final class ClusterMoveCommand implements Callable<Integer> {
         }
         return String.format(
                 Locale.ROOT, "%,d messages left", move.path("messages_left").asLong());
-    }
-
-    private void progress(String text) {
-        if (console.progress()) {
-            console.err().print("\r\u001b[K" + text);
-            console.err().flush();
-        }
     }
 }

@@ -64,7 +64,7 @@ public final class JumpMqCommand {
     public static int run(Console console, Map<String, Supplier<?>> more, String... arguments) {
         CommandLine commandLine = commandLineFor(console, more, arguments);
         if (arguments.length == 0) {
-            commandLine.usage(console.err());
+            commandLine.usage(console.err(), CommandLine.Help.Ansi.OFF);
             return ExitCodes.USAGE;
         }
         try {
@@ -100,7 +100,7 @@ public final class JumpMqCommand {
 
     private static CommandLine complete(CommandLine root, Console console, Map<String, Supplier<?>> more) {
         CommandLine commandLine = root.setOut(
-                        new PrintWriter(new OutputStreamWriter(console.out(), StandardCharsets.UTF_8)))
+                        new PrintWriter(new OutputStreamWriter(console.rawOut(), StandardCharsets.UTF_8)))
                 .setErr(console.err())
                 .setUsageHelpAutoWidth(true)
                 .registerConverter(Long.class, JumpMqCommand::wholeNumber)

@@ -122,9 +122,13 @@ final class StoreBackupCommand implements Callable<Integer> {
         long step = console.progress() ? 1 : PERCENT_PER_LINE;
         if (percent / step > shownPercent / step) {
             shownPercent = percent;
-            String end = console.progress() && copied < total ? "\r" : "\n";
-            console.err().printf(Locale.ROOT, "Copied %,d of %,d bytes (%d%%)%s", copied, total, percent, end);
-            console.err().flush();
+            String line = String.format(Locale.ROOT, "Copied %,d of %,d bytes (%d%%)", copied, total, percent);
+            if (console.progress() && copied < total) {
+                console.showProgress(line);
+            } else {
+                console.showProgress("");
+                console.err().println(line);
+            }
         }
     }
 

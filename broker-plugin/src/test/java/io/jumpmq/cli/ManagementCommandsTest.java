@@ -433,7 +433,7 @@ class ManagementCommandsTest {
         assertThat(ok("ring", "show", "orders").out()).contains("4 buckets");
         Files.writeString(file, "{\"queues\":[{\"name\":\"q\",\"vhost\":\"nowhere\"}]}");
         Result bad = run("ctl", "import_definitions", file.toString());
-        assertThat(bad.code()).isEqualTo(69);
+        assertThat(bad.code()).isEqualTo(65);
         assertThat(bad.err()).contains("queues[0] ('q')");
         Files.writeString(file, "{\n  \"queues\": [],\n}");
         assertThat(run("ctl", "import_definitions", file.toString()).err()).contains("line 3, column ");

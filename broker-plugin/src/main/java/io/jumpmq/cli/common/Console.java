@@ -14,18 +14,38 @@ import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 
 /**
- * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere.
- *
- * @param progress whether somebody watches {@code err}: progress goes there then
- * @param interactive whether somebody can answer on {@code in}
+ * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere. All text
+ * is {@linkplain InertWriter escaped} on its way out; only this class sends control sequences to the terminal.
  */
-public record Console(InputStream in, OutputStream out, PrintWriter err, boolean progress, boolean interactive) {
+public final class Console {
     /** Set by the launcher, which can ask: Java 17 cannot tell which of its streams is a terminal. */
     private static final String TERMINAL_PROPERTY = "jumpmq.terminal";
 
     private static final String INTERACTIVE_PROPERTY = "jumpmq.interactive";
 
     private static final int BUFFER = 1 << 16;
+
+    private final InputStream in;
+    private final OutputStream out;
+    private final PrintWriter rawErr;
+    private final PrintWriter err;
+    private final boolean progress;
+    private final boolean interactive;
+
+    /**
+     * A console on these streams.
+     *
+     * @param progress whether somebody watches {@code err}: progress goes there then
+     * @param interactive whether somebody can answer on {@code in}
+     */
+    public Console(InputStream in, OutputStream out, PrintWriter err, boolean progress, boolean interactive) {
+        this.in = in;
+        this.out = out;
+        this.rawErr = err;
+        this.err = new PrintWriter(new InertWriter(err), true);
+        this.progress = progress;
+        this.interactive = interactive;
+    }
 
     /** The console of this process. */
     public static Console ofProcess() {
@@ -37,12 +57,42 @@ public record Console(InputStream in, OutputStream out, PrintWriter err, boolean
                 Boolean.getBoolean(INTERACTIVE_PROPERTY));
     }
 
+    public InputStream in() {
+        return in;
+    }
+
+    /** Standard output without escaping: only for the command's own help, and to repeat its input byte for byte. */
+    public OutputStream rawOut() {
+        return out;
+    }
+
+    public PrintWriter err() {
+        return err;
+    }
+
+    public boolean progress() {
+        return progress;
+    }
+
+    public boolean interactive() {
+        return interactive;
+    }
+
     /**
-     * Prints text as it is.
+     * Prints text on standard output.
      *
      * @throws ClosedOutputException when nobody reads it any more
      */
     public void print(String text) {
+        printRaw(InertWriter.escape(text));
+    }
+
+    /** Erases the last lines of standard output, which must be a terminal. */
+    public void eraseLines(int count) {
+        printRaw("\u001b[" + count + "A\u001b[J");
+    }
+
+    private void printRaw(String text) {
         try {
             out.write(text.getBytes(UTF_8));
         } catch (IOException e) {
@@ -67,7 +117,8 @@ public record Console(InputStream in, OutputStream out, PrintWriter err, boolean
     /** Replaces the line of progress on a terminal; an empty text removes it. */
     public void showProgress(String text) {
         if (progress) {
-            err.print("\r\u001b[K" + text);
+            rawErr.print("\r\u001b[K");
+            err.print(text);
             err.flush();
         }
     }

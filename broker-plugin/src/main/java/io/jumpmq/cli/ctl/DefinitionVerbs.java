@@ -1,9 +1,13 @@
 package io.jumpmq.cli.ctl;
 
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
+import static java.net.HttpURLConnection.HTTP_ENTITY_TOO_LARGE;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
@@ -49,7 +53,7 @@ final class DefinitionVerbs {
         String file = arguments.isEmpty() ? "-" : arguments.get(0);
         RawValue definitions = read(ctl, file);
         ctl.banner("Importing definitions in JSON from " + (file.equals("-") ? "standard input" : "a file") + " ...");
-        JsonNode report = ctl.client().post(ManagementClient.path("definitions") + "?report=true", definitions);
+        JsonNode report = send(ctl, definitions);
         if (report.isMissingNode()) { // RabbitMQ, or an earlier release: it does not say what it skipped.
             ctl.say(STARTED);
             return;
@@ -64,6 +68,18 @@ final class DefinitionVerbs {
                             .valueStream()
                             .map(item -> "  " + remark(item))
                             .collect(Collectors.joining("\n", "Error:\nThe import is incomplete. Skipped:\n", "")));
+        }
+    }
+
+    /** A script may retry when the broker is unavailable, but not when it refuses the file. */
+    private static JsonNode send(CtlCommand ctl, RawValue definitions) {
+        try {
+            return ctl.client().post(ManagementClient.path("definitions") + "?report=true", definitions);
+        } catch (ManagementException e) {
+            if (e.status() == HTTP_BAD_REQUEST || e.status() == HTTP_ENTITY_TOO_LARGE) {
+                throw new CtlException(CtlException.DATA, "Error:\n" + e.getMessage());
+            }
+            throw e;
         }
     }
 

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.config.Options;
 import java.util.List;
 import java.util.Map;
 
@@ -20,7 +22,7 @@ final class StatusVerbs {
         all.put("listeners", new Verb("listeners", 0, 0, StatusVerbs::listeners));
         all.put("memory_breakdown", new Verb("memory_breakdown", 0, 0, StatusVerbs::memory));
         all.put("server_version", new Verb("server_version", 0, 0, StatusVerbs::serverVersion));
-        all.put("version", new Verb("version", 0, 0, StatusVerbs::serverVersion));
+        all.put("version", new Verb("version", 0, 0, StatusVerbs::version));
     }
 
     private static void ping(CtlCommand ctl, List<String> arguments) {
@@ -114,6 +116,17 @@ final class StatusVerbs {
         Overview overview = Overview.of(ctl);
         ctl.banner("Asking node " + overview.node() + " for its RabbitMQ version...");
         ctl.console().print(overview.document().path("rabbitmq_version").asText() + "\n");
+    }
+
+    /** Installers call this before they start a node. Only a running node knows whether its settings name another version. */
+    private static void version(CtlCommand ctl, List<String> arguments) {
+        String version;
+        try {
+            version = Overview.of(ctl).document().path("rabbitmq_version").asText();
+        } catch (ManagementException e) {
+            version = Options.DEFAULT_RABBITMQ_VERSION;
+        }
+        ctl.console().print(version + "\n");
     }
 
     private static double gigabytes(JsonNode bytes) {

@@ -202,7 +202,8 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     private Finding showRing(Connection connection, boolean isJumpMq) throws Exception {
-        return new RingDemo(connection, isJumpMq, messages, this::say, console.progress()).run();
+        boolean animates = console.progress() && format == Format.text;
+        return new RingDemo(connection, isJumpMq, messages, this::say, console, animates).run();
     }
 
     private int conclude(List<Finding> findings) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.rabbitmq.client.CancelCallback;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ring.RingReport;
 import io.jumpmq.cli.uniformity.Uniformity;
 import io.jumpmq.ring.Ring;
@@ -36,6 +37,7 @@ final class RingDemo {
     private final boolean inPlace;
     private final int messages;
     private final Consumer<String> say;
+    private final Console console;
     private final boolean animates;
     private final Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
     private final Map<String, Integer> weights = new LinkedHashMap<>();
@@ -51,15 +53,22 @@ final class RingDemo {
 
     /**
      * @param inPlace whether the broker replaces a weight when a queue is bound again
-     * @param animates whether the output is a terminal
+     * @param animates whether the last lines of {@code console} are redrawn as messages arrive
      */
-    RingDemo(Connection connection, boolean inPlace, int messages, Consumer<String> say, boolean animates)
+    RingDemo(
+            Connection connection,
+            boolean inPlace,
+            int messages,
+            Consumer<String> say,
+            Console console,
+            boolean animates)
             throws IOException {
         this.connection = connection;
         this.publishing = connection.createChannel();
         this.inPlace = inPlace;
         this.messages = messages;
         this.say = say;
+        this.console = console;
         this.animates = animates;
     }
 
@@ -234,7 +243,7 @@ final class RingDemo {
 
     private void redraw() {
         if (animates) {
-            say.accept("\u001b[" + weights.size() + "A");
+            console.eraseLines(weights.size());
             draw(true);
         }
     }
@@ -249,13 +258,13 @@ final class RingDemo {
         StringBuilder text = new StringBuilder();
         counts.forEach((name, count) -> text.append(String.format(
                 Locale.ROOT,
-                "  %s  weight %d  %7d  %6.2f %% of %6.2f %%  %s\u001b[K%n",
+                "  %s  weight %d  %7d  %6.2f %% of %6.2f %%  %s%n",
                 name,
                 weights.getOrDefault(name, 0),
                 count,
                 100.0 * count / messages,
                 100.0 * weights.getOrDefault(name, 0) / buckets,
                 RingReport.bar((double) count / messages / max))));
-        say.accept(animates ? text.toString() : text.toString().replace("\u001b[K", ""));
+        say.accept(text.toString());
     }
 }

@@ -64,8 +64,8 @@ final class RingHistoryCommand implements Callable<Integer> {
                     entry.path("epoch").asLong(),
                     entry.path("bucket_count").asInt(),
                     100 * entry.path("moved").asDouble(),
-                    entry.path("user").asText(),
-                    String.join(", ", changes)));
+                    RingReport.printable(entry.path("user").asText()),
+                    RingReport.printable(String.join(", ", changes))));
         }
         return ExitCodes.OK;
     }

@@ -13,8 +13,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -106,9 +108,14 @@ final class RingLocateCommand implements Callable<Integer> {
         return printer(ring.algorithm(), ring.bucketCount(), ring, health);
     }
 
+    private static byte[] cell(String destination) {
+        return RingReport.printable(RingFile.shown(destination)).getBytes(UTF_8);
+    }
+
     private Keys.Taker printer(HashAlgorithm by, int count, @Nullable RingState<String> ring, RingHealth health) {
-        OutputStream out = console.out();
+        OutputStream out = console.rawOut();
         Keys.Taker[] decoder = new Keys.Taker[1];
+        Map<String, byte[]> names = new HashMap<>();
         Set<String> reported = new HashSet<>();
         long[] hash = new long[1];
         decoder[0] = Keys.decodingHex((bytes, offset, length) -> hash[0] = by.hash(bytes, offset, length));
@@ -125,7 +132,7 @@ final class RingLocateCommand implements Callable<Integer> {
                 out.write(Integer.toString(bucket).getBytes(US_ASCII));
                 if (ring != null) {
                     out.write('\t');
-                    out.write(RingFile.shown(ring.destinationAt(bucket)).getBytes(UTF_8));
+                    out.write(names.computeIfAbsent(ring.destinationAt(bucket), RingLocateCommand::cell));
                 }
                 out.write('\n');
             } catch (IOException e) {

@@ -24,7 +24,7 @@ public final class RingReport {
     private static final int BAR_WIDTH = 30;
     private static final int WIDEST_MATRIX = 8;
     private static final int MAX_FLOWS = 20;
-    private static final int LONGEST_NAME = 40;
+    private static final int LONGEST_LABEL = 40;
     static final String NO_DESTINATION = "(none)";
 
     private RingReport() {}
@@ -108,7 +108,7 @@ public final class RingReport {
             text.append(String.format(
                     Locale.ROOT,
                     "hot key       %s: %s of all messages, to %s%n",
-                    shortened(printable(hot.path("key").asText())),
+                    label(hot.path("key").asText()),
                     percent(hot.path("share").asDouble()),
                     shownDestination(hot)));
         }
@@ -116,7 +116,7 @@ public final class RingReport {
     }
 
     private static String shownDestination(JsonNode destination) {
-        return RingFile.shown(nameOf(destination));
+        return cell(nameOf(destination));
     }
 
     /** The name that {@link RingFile} gives to a destination of the broker's documents. */
@@ -130,9 +130,9 @@ public final class RingReport {
         return share.isNumber() ? percent(share.asDouble()) : "-";
     }
 
-    /** No control characters, which a terminal would obey. */
+    /** Keeps a name on its line and in its column: each control character becomes one visible character. */
     static String printable(String text) {
-        return text.replaceAll("\\p{Cntrl}", "\uFFFD");
+        return text.replaceAll("\\p{Cc}", "\uFFFD");
     }
 
     static String plan(String title, RingPlan<String> plan, MovedTraffic traffic, Format format) {
@@ -253,8 +253,8 @@ public final class RingReport {
 
     private static String line(RingCommand<String> command) {
         return command instanceof RingCommand.Bind<String> bind
-                ? "bind " + RingFile.shown(bind.destination()) + " with weight " + bind.weight()
-                : "remove " + RingFile.shown(command.destination());
+                ? "bind " + cell(bind.destination()) + " with weight " + bind.weight()
+                : "remove " + cell(command.destination());
     }
 
     private static String head(String title, RingState<String> state) {
@@ -314,7 +314,7 @@ public final class RingReport {
                 ordered(order, flows.stream().map(flow -> name(flow.from())).toList());
         Set<String> to =
                 ordered(order, flows.stream().map(flow -> name(flow.to())).toList());
-        return to.size() <= WIDEST_MATRIX ? matrix(flows, from, to) : list(flows);
+        return to.size() <= WIDEST_MATRIX && nameWidth(to) <= LONGEST_LABEL ? matrix(flows, from, to) : list(flows);
     }
 
     private static Set<String> ordered(Set<String> order, List<String> names) {
@@ -331,11 +331,11 @@ public final class RingReport {
         StringBuilder text = new StringBuilder(padded("from \\ to", width));
         List<Integer> widths = new ArrayList<>();
         for (String target : to) {
-            int columnWidth = Math.max(7, Math.min(target.length(), LONGEST_NAME));
+            int columnWidth = Math.max(7, cell(target).length());
             widths.add(columnWidth);
             text.append("  ")
-                    .append(" ".repeat(columnWidth - Math.min(target.length(), LONGEST_NAME)))
-                    .append(shortened(target));
+                    .append(" ".repeat(columnWidth - cell(target).length()))
+                    .append(cell(target));
         }
         text.append('\n');
         for (String source : from) {
@@ -397,20 +397,28 @@ public final class RingReport {
     public static int nameWidth(Iterable<String> names) {
         int width = "destination".length();
         for (String name : names) {
-            width = Math.max(width, Math.min(RingFile.shown(name).length(), LONGEST_NAME));
+            width = Math.max(width, cell(name).length());
         }
         return width;
     }
 
+    /** A destination's whole name: names often differ in only one character. */
     public static String padded(String name, int width) {
-        String shown = shortened(RingFile.shown(name));
+        String shown = cell(name);
         return shown + " ".repeat(Math.max(0, width - shown.length()));
     }
 
-    /** Control characters would let a queue's name write to the terminal. */
-    private static String shortened(String name) {
-        String safe = name.replaceAll("\\p{Cntrl}", "�");
-        return safe.length() <= LONGEST_NAME ? safe : safe.substring(0, LONGEST_NAME - 1) + "…";
+    private static String cell(String destination) {
+        return printable(RingFile.shown(destination));
+    }
+
+    /** A key, or a name in a chart. A long one loses its middle, because similar ones usually differ at an end. */
+    public static String label(String text) {
+        int[] all = cell(text).codePoints().toArray();
+        int end = LONGEST_LABEL / 2;
+        return all.length <= LONGEST_LABEL
+                ? cell(text)
+                : new String(all, 0, end - 1) + "…" + new String(all, all.length - end, end);
     }
 
     private static @Nullable String shown(@Nullable String destination) {

@@ -76,7 +76,8 @@ final class LiveUniformity {
     }
 
     /** Carries out what is wanted; null: there is nothing to tell. */
-    @Nullable Uniformity run(Console console, double alpha) {
+    @Nullable
+    Uniformity run(Console console, double alpha) {
         if (load == null && !analyze && !reset) {
             throw new UsageException("--exchange requires --load N, --analyze or --reset");
         }
@@ -168,7 +169,7 @@ final class LiveUniformity {
                             Long.toString(key).getBytes(US_ASCII));
                     if (seen.size() % CONFIRM_EVERY == 0) {
                         channel.waitForConfirmsOrDie(CONFIRM_MILLIS);
-                        progress(console, String.format(Locale.ROOT, "%,d of %,d messages", seen.size(), count));
+                        console.showProgress(String.format(Locale.ROOT, "%,d of %,d messages", seen.size(), count));
                     }
                 }
             }
@@ -177,14 +178,7 @@ final class LiveUniformity {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         } finally {
-            progress(console, "");
-        }
-    }
-
-    private static void progress(Console console, String text) {
-        if (console.progress()) {
-            console.err().print("\r\u001b[K" + text);
-            console.err().flush();
+            console.showProgress("");
         }
     }
 

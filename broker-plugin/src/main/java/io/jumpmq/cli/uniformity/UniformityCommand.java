@@ -325,8 +325,7 @@ public final class UniformityCommand implements Callable<Integer> {
         void report(long count) {
             long now = System.nanoTime();
             if (console.progress() && now - reported >= PROGRESS_NANOS) {
-                console.err().print(String.format(Locale.ROOT, "\r%,d keys", count));
-                console.err().flush();
+                console.showProgress(String.format(Locale.ROOT, "%,d keys", count));
                 reported = now;
                 shown = true;
             }
@@ -334,8 +333,7 @@ public final class UniformityCommand implements Callable<Integer> {
 
         void end() {
             if (shown) {
-                console.err().print("\r\u001b[K");
-                console.err().flush();
+                console.showProgress("");
             }
         }
     }

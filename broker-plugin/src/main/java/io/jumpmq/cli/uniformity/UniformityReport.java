@@ -44,7 +44,7 @@ final class UniformityReport {
         for (Outcome.HotKey hot : result.hotKeys()) {
             text.append(format(
                     "hot key       %s: %.1f%% of all messages, to %s%n",
-                    RingReport.padded(hot.key(), 0), 100 * hot.share(), RingReport.padded(hot.destination(), 0)));
+                    RingReport.label(hot.key()), 100 * hot.share(), RingReport.padded(hot.destination(), 0)));
         }
         result.checks().forEach(check -> text.append("verdict       " + check.verdict() + "\n"));
         return text.toString();
@@ -154,7 +154,7 @@ final class UniformityReport {
                     Math.abs(destination.observed() - destination.expected()) / Math.sqrt(destination.expected());
             lines.add(format(
                     "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>",
-                    left - 8, y + 14, escaped(RingReport.padded(destination.name(), 0))));
+                    left - 8, y + 14, escaped(RingReport.label(destination.name()))));
             lines.add(format(
                     "<rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" rx=\"2\"/>",
                     (isUneven && deviation > 4) || result.isOverloaded(destination) ? "off" : "bar",
@@ -201,7 +201,7 @@ final class UniformityReport {
         parts.add(format("max/mean %.4f", result.busiest().load()));
         if (!result.hotKeys().isEmpty()) {
             Outcome.HotKey hottest = result.hotKeys().get(0);
-            parts.add(format("hottest key %s: %.1f%%", RingReport.padded(hottest.key(), 0), 100 * hottest.share()));
+            parts.add(format("hottest key %s: %.1f%%", RingReport.label(hottest.key()), 100 * hottest.share()));
         }
         parts.add(result.maxLoad() == null ? "mark: expected" : "mark: expected · dotted: limit");
         return String.join(" · ", parts);

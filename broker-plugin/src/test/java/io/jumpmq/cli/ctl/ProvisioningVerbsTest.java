@@ -38,6 +38,25 @@ class ProvisioningVerbsTest {
     }
 
     @Test
+    void theVersionNeedsNoRunningBroker() {
+        assertThat(ctl(0, "version")).isEqualTo("3.10.8\n");
+        ctl(0, "stop_app");
+        assertThat(ctl(0, "version")).isEqualTo("3.10.8\n");
+        ctl(0, "start_app");
+    }
+
+    @Test
+    void aRefusedImportIsInvalidData() {
+        api.put("queues/%2f/durable", "{\"durable\":true}").expect(201);
+        String uri = "http://127.0.0.1:" + broker.managementPort();
+        for (String queue : List.of("{'vhost':'/'}", "{'vhost':'/','name':'durable','durable':false}")) {
+            byte[] file = ("{'queues':[" + queue + "]}").replace('\'', '"').getBytes(UTF_8);
+            CommandLineRun run = CommandLineRun.withInput(file, "ctl", "--uri", uri, "import_definitions");
+            assertThat(run.code()).as(run.err()).isEqualTo(CtlException.DATA);
+        }
+    }
+
+    @Test
     void theOldHealthCheckFailsWhileTheBrokerIsStopped() {
         ctl(0, "stop_app");
         ctl(CtlException.UNAVAILABLE, "node_health_check");

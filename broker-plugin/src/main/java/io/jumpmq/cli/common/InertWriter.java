@@ -1,0 +1,43 @@
+package io.jumpmq.cli.common;
+
+import java.io.IOException;
+import java.io.Writer;
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Escapes the control characters that a terminal would obey, so that a name cannot move the cursor or change the
+ * screen. Tabs and line ends pass. The escapes are JSON's, so a JSON document keeps its values.
+ */
+public final class InertWriter extends Writer {
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\n\\r]]|\\r(?!\\n)");
+
+    private final Writer target;
+
+    InertWriter(Writer target) {
+        this.target = target;
+    }
+
+    /** The text as this writer passes it on. */
+    public static String escape(String text) {
+        return CONTROL.matcher(text)
+                .replaceAll(control -> Matcher.quoteReplacement(
+                        "\\u" + HexFormat.of().toHexDigits(control.group().charAt(0))));
+    }
+
+    @Override
+    public void write(char[] text, int offset, int length) throws IOException {
+        target.write(escape(new String(text, offset, length)));
+    }
+
+    @Override
+    public void flush() throws IOException {
+        target.flush();
+    }
+
+    @Override
+    public void close() throws IOException {
+        target.close();
+    }
+}
