@@ -12,6 +12,9 @@ public sealed interface QueueEvent {
     record DrainTimedOut(String exchange, String queue, long timeoutMillis, boolean isUnreachable)
             implements QueueEvent {}
 
+    /** An ordered ring's wait holds more messages than the queue's length limit, so the queue withholds credit. */
+    record GateFull() implements QueueEvent {}
+
     /** An elastic queue's members have joined or left, or their weights have changed. */
     record Reassigned(Assignment before, Assignment after) implements QueueEvent {}
 

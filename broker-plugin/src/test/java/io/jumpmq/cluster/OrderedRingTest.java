@@ -9,123 +9,25 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.metrics.QueueEvent;
-import io.jumpmq.simulation.SimulatedNode;
-import io.jumpmq.simulation.Simulation;
-import io.jumpmq.store.SimulatedDisks;
-import io.jumpmq.value.FieldTable;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An ordered ring on one node with simulated disks. At first, queue a has all keys and the message "old". */
-class OrderedRingTest {
-    private static final List<String> QUEUES = List.of("a", "b", "c");
-    private static final long TIMEOUT_MILLIS = 5_000;
-
-    private final Simulation simulation = Simulation.inOrder(1_700_000_000_000L);
-    private final List<RingClient> clients = new ArrayList<>();
-    private final List<QueueEvent> timeouts = new ArrayList<>();
-    private SimulatedDisks disks = SimulatedDisks.empty();
-    private SimulatedNode node;
-    private RingClient publisher;
-
-    static List<Map<String, Object>> kinds() {
-        return List.of(
-                Map.of(),
-                Map.of("x-max-priority", 9),
-                Map.of("x-queue-type", "quorum"),
-                Map.of("x-elastic", true),
-                Map.of("x-elastic", true, "x-balance", "free"));
-    }
-
-    private void start(Map<String, Object> kind) throws IOException {
-        boot();
-        command(RingCommands.declareRing(node, TIMEOUT_MILLIS));
-        QUEUES.forEach(queue -> command(RingCommands.declareQueue(node, queue, kind)));
-        moveTo("a");
-        publish("old");
-    }
-
-    private void boot() throws IOException {
-        node = new SimulatedNode(simulation, disks.open(simulation), new SimulatedNode.Shape(2, 1 << 24, 1 << 24));
-        node.broker().queues().reportTo((queue, event) -> {
-            if (event instanceof QueueEvent.DrainTimedOut) {
-                timeouts.add(event);
-            }
-        });
-        clients.clear();
-        publisher = connect();
-    }
-
-    private void crash() throws IOException {
-        node.kill();
-        disks = disks.crash(new SplittableRandom(1));
-        boot();
-    }
-
-    private RingClient connect() {
-        RingClient client = new RingClient(node, clients.size() + 1);
-        clients.add(client);
-        return client;
-    }
-
-    private RingClient consume(String queue) {
-        RingClient consumer = connect().consume(queue, 1);
-        run(200);
-        return consumer;
-    }
-
-    private void run(long millis) {
-        for (long passed = 0; passed < millis; passed += 10) {
-            node.advance(10);
-            clients.forEach(RingClient::listen);
-        }
-        assertThat(node.failures()).isEmpty();
-    }
-
-    private void command(Command command) {
-        CompletableFuture<?> done = node.broker().commands().administer(List.of(command));
-        run(10);
-        assertThat(done).isCompleted();
-    }
-
-    private void moveTo(String queue) {
-        command(RingCommands.moveTo(QUEUES, queue));
-    }
-
-    private void delete(String queue) {
-        command(new Command.DeleteQueue(VHOST, queue, node.vhost().queue(queue).id()));
-    }
-
-    private void publish(String body) {
-        publisher.publish("key", body);
-        run(100);
-    }
-
-    private void ack(RingClient consumer, String expected) {
-        assertThat(consumer.held()).containsExactly(expected);
-        consumer.ack();
-        run(200);
-    }
-
+class OrderedRingTest extends SimulatedRing {
     private void assertNewWaitsForOld(String gaining) {
         RingClient consumer = consume(gaining);
         assertThat(consumer.held()).isEmpty();
         ack(consume("a"), "old");
         ack(consumer, "new");
         assertThat(node.vhost().drains().all()).isEmpty();
-        assertThat(timeouts).isEmpty();
+        assertThat(events(QueueEvent.DrainTimedOut.class)).isEmpty();
     }
 
     @ParameterizedTest
@@ -196,14 +98,7 @@ class OrderedRingTest {
         start(Map.of());
         moveTo("b");
         delete("b");
-        command(new Command.Bind(
-                VHOST,
-                RING,
-                DestinationKind.QUEUE,
-                "c",
-                "1",
-                FieldTable.EMPTY,
-                node.broker().operator()));
+        bind("c");
         publish("new");
         assertNewWaitsForOld("c");
     }
@@ -243,7 +138,8 @@ class OrderedRingTest {
         run(TIMEOUT_MILLIS - 1_000);
         assertThat(b.held()).isEmpty();
         run(2_000);
-        assertThat(timeouts).containsExactly(new QueueEvent.DrainTimedOut(RING, "a", TIMEOUT_MILLIS, false));
+        assertThat(events(QueueEvent.DrainTimedOut.class))
+                .containsExactly(new QueueEvent.DrainTimedOut(RING, "a", TIMEOUT_MILLIS, false));
         assertThat(c.held()).isEmpty();
         ack(b, "new");
         ack(c, "newest");

@@ -41,9 +41,17 @@ final class RingClient implements SimulatedClient.Listener {
     }
 
     void publish(String exchange, String key, String body, int priority) {
+        publish(exchange, key, body, priority, null);
+    }
+
+    void publishWithTtl(String key, String body, long ttlMillis) {
+        publish(RING, key, body, 0, Long.toString(ttlMillis));
+    }
+
+    private void publish(String exchange, String key, String body, int priority, String expiration) {
         unconfirmed.put(++published, body);
         MessageProperties properties = new MessageProperties(
-                null, null, null, 2, priority, null, null, null, null, null, null, null, null, null);
+                null, null, null, 2, priority, null, null, expiration, null, null, null, null, null, null);
         peer.publish(1, exchange, key, properties, body);
     }
 

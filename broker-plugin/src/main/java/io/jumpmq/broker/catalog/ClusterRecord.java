@@ -62,6 +62,9 @@ public final class ClusterRecord {
     /** From this version on, {@code QueueIds} chooses a new queue's id. */
     public static final int SPREAD_QUEUE_IDS = 5;
 
+    /** Once all members know this version, queues store their gates, and the catalog records where a ring gave up order. */
+    public static final int BOUNDED_WAITS = 6;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

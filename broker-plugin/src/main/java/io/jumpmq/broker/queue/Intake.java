@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Gives published messages their positions, and passes each to a consumer or into the backlog, or refuses it. */
 final class Intake {
     private final Backlog ready;
+    private final Gate gate;
     private final Feed feed;
     private final Deliveries deliveries;
     private final DeadLettering deadLetters;
@@ -32,6 +34,7 @@ final class Intake {
 
     Intake(
             Backlog ready,
+            Gate gate,
             Feed feed,
             Deliveries deliveries,
             DeadLettering deadLetters,
@@ -40,6 +43,7 @@ final class Intake {
             QueueCounters counters,
             Deduplication window) {
         this.ready = ready;
+        this.gate = gate;
         this.feed = feed;
         this.deliveries = deliveries;
         this.deadLetters = deadLetters;
@@ -76,6 +80,7 @@ final class Intake {
         }
         QueueConsumer consumer = feed.passThrough(entry);
         if (consumer != null) {
+            assert !gate.isClosed() : "a new message passes the gate at " + gate.position();
             if (consumer.noAck() && id == null) {
                 PublishTicket.accept(ticket); // It leaves in this moment: nothing to store.
             } else {
@@ -84,6 +89,7 @@ final class Intake {
             deliveries.deliver(consumer, entry);
         } else if (id == null
                 && feed.limits().forbidWaiting()
+                && !gate.isClosed()
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
             PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
@@ -91,6 +97,7 @@ final class Intake {
         } else {
             store(id, entry, ticket, nowMillis);
             storage.countHeaders(entry);
+            gate.arriving(entry);
             ready.append(entry);
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
@@ -115,11 +122,8 @@ final class Intake {
 
     /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */
     private boolean wouldOverflow(QueueSettings settings, Message message) {
-        int dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
-        return feed.limits()
-                .requireRefusal(
-                        ready.count() + dead * deadLetters.count() + 1L,
-                        ready.bytes() + dead * deadLetters.bytes() + message.bodyBytes());
+        long dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
+        return gate.requiresRefusal(dead * deadLetters.count() + 1, dead * deadLetters.bytes() + message.bodyBytes());
     }
 
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {

@@ -5,6 +5,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
@@ -75,6 +76,7 @@ public final class MessageQueue {
     private final Forwarding forwarding;
     private final DeadLettering deadLetters;
     private final Backlog ready;
+    private final Gate gate;
     private final Feed feed;
     private final Consumers consumers;
     private final Retries retries;
@@ -105,6 +107,7 @@ public final class MessageQueue {
         if (delays != null) {
             DelayBacklog backlog = new DelayBacklog(storage, delays, forwarded);
             this.consumers = new Consumers(false, new RoundRobinDispatcher());
+            this.gate = new Gate(settings, backlog, storage);
             this.feed = new DelayFeed(settings, backlog, forwarding, delays, output);
             this.ready = backlog;
         } else if (elastic == null) {
@@ -112,19 +115,21 @@ public final class MessageQueue {
             boolean single = settings.singleActiveConsumer();
             this.consumers = new Consumers(
                     single, single ? new SingleActiveDispatcher(settings.quorum()) : new RoundRobinDispatcher());
-            this.feed = new HeadFeed(settings, backlog, consumers, unacked, deadLetters, storage, output);
+            this.gate = new Gate(settings, backlog, storage);
+            this.feed = new HeadFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage, output);
             this.ready = backlog;
         } else {
             BucketBacklog backlog = new BucketBacklog(elastic, storage, output);
             this.consumers = new Consumers(false, backlog.members);
-            this.feed = new ElasticFeed(settings, backlog, consumers, unacked, deadLetters, storage);
+            this.gate = new Gate(settings, backlog, storage);
+            this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage);
             this.ready = backlog;
         }
         this.retries = new Retries(settings, ready, storage);
         this.overdue = new OverdueDeliveries(ready, unacked, retries);
         this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, retries, storage, counters);
         this.window = new Deduplication(settings.deduplicationMillis(), storage, output, counters);
-        this.intake = new Intake(ready, feed, deliveries, deadLetters, storage, output, counters, window);
+        this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
         this.statistics =
                 new QueueStatistics(ready, unacked, consumers, deadLetters, forwarding, retries, storage, counters);
@@ -188,9 +193,9 @@ public final class MessageQueue {
 
     // Messages out.
 
-    /** See {@link Backlog#setGate}. It delivers nothing: a tick must follow when a gate opens. */
-    public void setGate(long position) {
-        ready.setGate(position);
+    /** Holds back its newer messages while an ordered ring changes. */
+    public Gate gate() {
+        return gate;
     }
 
     /**
@@ -413,6 +418,7 @@ public final class MessageQueue {
         settings = next;
         if (!isClosed) {
             window.adopt(next.deduplicationMillis(), nowMillis);
+            gate.adopt(next);
             feed.adopt(next, nowMillis);
             retries.adopt(next, nowMillis);
             deadLetters.adopt(next);

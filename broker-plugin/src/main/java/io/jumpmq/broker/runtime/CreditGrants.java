@@ -6,6 +6,7 @@ import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayDeque;
 
 /**
@@ -14,6 +15,7 @@ import java.util.ArrayDeque;
  * <ul>
  *   <li>until the queue's earlier writes are safe, if the store or a follower is behind;
  *   <li>until an alarm ends, unless the queue is empty: dead letters that its consumers take may end the alarm;
+ *   <li>while the gate of an ordered ring holds more than the queue's length limit;
  *   <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
  * </ul>
  */
@@ -44,6 +46,7 @@ final class CreditGrants {
     private final ConsumerLag lag = new ConsumerLag();
     private final Signal.Watch alarmWatch;
     private final ArrayDeque<Request> waiting = new ArrayDeque<>(0);
+    private boolean isGateFull;
 
     CreditGrants(QueueContext context, QueueRecord queue, Loop loop, MessageQueue core, MessageLog log) {
         this.context = context;
@@ -87,6 +90,12 @@ final class CreditGrants {
     /** Called after each piece of the queue's work, including a request. */
     void update() {
         lag.sample(core, loop.nowMillis());
+        if (core.gate().isFull() != isGateFull) {
+            isGateFull = !isGateFull;
+            if (isGateFull) {
+                context.queues().report(queue, new QueueEvent.GateFull());
+            }
+        }
         grantDue();
     }
 
@@ -103,7 +112,12 @@ final class CreditGrants {
             alarmWatch.start();
             return false;
         }
-        return true;
+        return !isGateFull;
+    }
+
+    /** Whether grants wait for an ordered ring's gate. Any thread; it may be a moment old. */
+    boolean isGateFull() {
+        return isGateFull;
     }
 
     /** Whether this node has an alarm, or a follower that confirms wait for. Any thread. */

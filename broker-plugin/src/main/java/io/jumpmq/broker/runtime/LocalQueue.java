@@ -534,6 +534,11 @@ final class LocalQueue implements QueueLeader {
         return gate.messagesBefore(epoch);
     }
 
+    @Override
+    public boolean isGateFull() {
+        return grants.isGateFull();
+    }
+
     /** Memory is short. Any thread. */
     void pageOut() {
         mailbox.submit(() -> core.pageOut(0));

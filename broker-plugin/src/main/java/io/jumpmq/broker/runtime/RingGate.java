@@ -1,14 +1,16 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.Drains;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
-import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.RouteStamp;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +26,10 @@ final class RingGate {
     private final MessageQueue core;
     private final SafetyWaits safety;
     private final Barriers barriers = new Barriers();
-    private long gate = Backlog.NO_GATE;
+    private final Gate gate;
+
+    /** Whether the gate has moved since the log got it. */
+    private boolean hasMoved;
 
     /** Created with the first barrier. */
     private volatile @Nullable DrainWatch watch;
@@ -42,12 +47,15 @@ final class RingGate {
         this.mailbox = mailbox;
         this.core = core;
         this.safety = safety;
+        this.gate = core.gate();
     }
 
     /** Continues from the barriers in the log, before the queue delivers anything. */
     void start() {
         barriers.restore(core.states().get(StateSlot.BARRIERS));
-        moveGate();
+        byte[] stored = core.states().get(StateSlot.GATE);
+        gate.restore(stored, barriers.positionOf(firstClosedEpoch()), loop.nowMillis());
+        hasMoved = stored.length == 0 ? gate.isClosed() : !Arrays.equals(stored, gate.encode());
         mailbox.run(this::follow);
     }
 
@@ -68,9 +76,7 @@ final class RingGate {
         } else if (known > barriers.lastEpoch()) {
             addBarrier(known);
         }
-        if (moveGate()) {
-            core.tick(loop.nowMillis());
-        }
+        moveGate();
         DrainWatch started = watch;
         if (started == null) {
             started = new DrainWatch(context, queue, loop, mailbox, core, safety, barriers, drains());
@@ -87,14 +93,20 @@ final class RingGate {
         core.states().save(StateSlot.BARRIERS, barriers.encode());
     }
 
-    /** Returns whether the gate has opened for some positions. */
-    private boolean moveGate() {
-        long before = gate;
-        gate = barriers.positionOf(firstClosedEpoch());
-        if (gate != before) {
-            core.setGate(gate);
+    private void moveGate() {
+        long before = gate.position();
+        long next = barriers.positionOf(firstClosedEpoch());
+        if (next != before) {
+            gate.moveTo(next, core.oldestPosition(), loop.nowMillis());
+            hasMoved = true;
         }
-        return gate > before;
+        if (hasMoved && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            hasMoved = false;
+            core.states().save(StateSlot.GATE, gate.encode());
+        }
+        if (next > before) {
+            core.tick(loop.nowMillis());
+        }
     }
 
     /** An epoch that this node's catalog lacks may have drains too. */

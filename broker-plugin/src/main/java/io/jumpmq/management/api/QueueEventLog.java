@@ -41,6 +41,11 @@ public final class QueueEventLog {
                     drain.queue(),
                     drain.isUnreachable() ? "was unreachable" : "settled no older message",
                     drain.timeoutMillis());
+        } else if (event instanceof QueueEvent.GateFull) {
+            SERVER.warn(
+                    "{} has reached its length limit while it waits for a change of an ordered ring. It drops no held"
+                            + " message, and applies backpressure to publishers until the wait ends; see 'jumpmq ring show'",
+                    queue);
         } else if (event instanceof QueueEvent.Retrying retrying) {
             SERVER.warn(
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",

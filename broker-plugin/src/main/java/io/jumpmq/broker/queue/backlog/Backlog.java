@@ -12,7 +12,7 @@ public interface Backlog {
     /** The {@linkplain #setGate gate} of a queue that may deliver all its messages. */
     long NO_GATE = Long.MAX_VALUE;
 
-    /** No message at or above this position may be delivered. It may still expire, or be dropped by a length limit. */
+    /** No message at or above this position may be delivered. Only the {@link Gate} calls this. */
     default void setGate(long position) {}
 
     /** See {@code StuckFigures}. */
@@ -31,7 +31,8 @@ public interface Backlog {
     boolean isStopped();
 
     /** The first message; null if none is ready, or it is paged out. */
-    @Nullable QueueEntry head();
+    @Nullable
+    QueueEntry head();
 
     /** No ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
     long firstPosition();
@@ -81,7 +82,8 @@ public interface Backlog {
     }
 
     /** Removes a message from any place. Returns null if it is not ready. */
-    @Nullable QueueEntry remove(LogListener.Stored stored);
+    @Nullable
+    QueueEntry remove(LogListener.Stored stored);
 
     /** Visits the messages in memory. */
     void forEachHeld(Consumer<QueueEntry> visitor);

@@ -192,6 +192,7 @@ public final class PriorityBacklog implements Backlog {
     /** Removes the head, which must be in memory. */
     public QueueEntry take() {
         PagedSequence sequence = next();
+        assert !isGated(sequence.headPosition()) : "a message leaves from behind the gate at " + gate;
         if (isQuorum && !sequence.hasReturns()) {
             turn = (turn + 1) % TURNS;
         }
@@ -274,8 +275,10 @@ public final class PriorityBacklog implements Backlog {
         return other.headExpiresAtMillis() <= Math.max(nowMillis, urgent.headExpiresAtMillis()) ? other : urgent;
     }
 
-    private static @Nullable PagedSequence expirable(@Nullable PagedSequence sequence, boolean mayLoad) {
-        return mayLoad || (sequence != null && sequence.head() != null) ? sequence : null;
+    private @Nullable PagedSequence expirable(@Nullable PagedSequence sequence, boolean mayLoad) {
+        return sequence != null && !isGated(sequence.headPosition()) && (mayLoad || sequence.head() != null)
+                ? sequence
+                : null;
     }
 
     // Paging.

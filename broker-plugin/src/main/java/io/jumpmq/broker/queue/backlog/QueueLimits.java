@@ -24,14 +24,18 @@ public final class QueueLimits {
         return ttlMillis == 0;
     }
 
+    public boolean isExceededBy(long count, long bytes) {
+        return count > maxLength || bytes > maxBytes;
+    }
+
     /** Whether so many messages are too many, and those in front have to go. */
     public boolean requireDrop(long count, long bytes) {
-        return dropsHead && (count > maxLength || bytes > maxBytes);
+        return dropsHead && isExceededBy(count, bytes);
     }
 
     /** Whether so many messages would be too many, and the last one is refused for that. */
     public boolean requireRefusal(long count, long bytes) {
-        return !dropsHead && (count > maxLength || bytes > maxBytes);
+        return !dropsHead && isExceededBy(count, bytes);
     }
 
     /** When a message expires that comes now. */

@@ -14,6 +14,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayDeque;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ public final class QueueStorage {
     public final Sum persistent = new Sum();
 
     private LongConsumer beforeRemoval = position -> {};
+    private Consumer<QueueEntry> afterLoad = entry -> {};
     private long nextPosition;
     private long oldestRemoved = Long.MAX_VALUE;
     private long headerBytes;
@@ -120,6 +122,11 @@ public final class QueueStorage {
     /** Sets the listener that receives the highest position before the log deletes messages, or marks one as dead. */
     public void beforeRemoval(LongConsumer listener) {
         beforeRemoval = listener;
+    }
+
+    /** Sets the listener that receives each message that comes back from the log. */
+    void afterLoad(Consumer<QueueEntry> listener) {
+        afterLoad = listener;
     }
 
     /** Sets whether transient messages are appended too, when they are published or come back as dead letters. */
@@ -338,6 +345,7 @@ public final class QueueStorage {
         entry.acquiredCount = stored.deliveryCount();
         entry.deliveryCount = stored.deliveryCount();
         entry.setDeath(stored.death());
+        afterLoad.accept(entry);
         countHeaders(entry);
         countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
     }

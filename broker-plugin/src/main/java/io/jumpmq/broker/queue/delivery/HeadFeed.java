@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.Pager;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
@@ -20,6 +21,7 @@ public final class HeadFeed implements Feed {
     private static final long HEAD_BYTES = 2L * Pager.MAX_LOAD_BYTES;
 
     private final PriorityBacklog ready;
+    private final Gate gate;
     private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
@@ -30,6 +32,7 @@ public final class HeadFeed implements Feed {
     public HeadFeed(
             QueueSettings settings,
             PriorityBacklog ready,
+            Gate gate,
             Consumers consumers,
             UnackedMessages unacked,
             DeadLettering deadLetters,
@@ -37,6 +40,7 @@ public final class HeadFeed implements Feed {
             QueueOutput output) {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
+        this.gate = gate;
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
@@ -56,9 +60,11 @@ public final class HeadFeed implements Feed {
 
     @Override
     public void dropOverflow() {
-        while (limits.requireDrop(ready.count(), ready.bytes())) {
+        while (gate.requiresDrop()) {
             ready.unparkHead();
-            if (ready.head() == null) {
+            if (!ready.hasDeliverable()) {
+                return;
+            } else if (ready.head() == null) {
                 load(ready.next(), deadLetters.isBehind());
                 return;
             }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
@@ -30,6 +31,7 @@ public final class ElasticFeed implements Feed {
     private record Hold(BucketLine line, long position, boolean isWithHolder) {}
 
     private final BucketBacklog ready;
+    private final Gate gate;
     private final Buckets buckets;
     private final ElasticMembers members;
     private final BucketLoads loads;
@@ -48,12 +50,14 @@ public final class ElasticFeed implements Feed {
     public ElasticFeed(
             QueueSettings settings,
             BucketBacklog ready,
+            Gate gate,
             Consumers consumers,
             UnackedMessages unacked,
             DeadLettering deadLetters,
             QueueStorage storage) {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
+        this.gate = gate;
         this.buckets = ready.buckets;
         this.members = ready.members;
         this.loads = ready.loads;
@@ -82,7 +86,7 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void dropOverflow() {
-        while (limits.requireDrop(ready.count(), ready.bytes())) {
+        while (gate.requiresDrop() && !gate.holds(buckets.firstPosition())) {
             MessageLine oldest = buckets.oldest();
             if (oldest == null || oldest.head() == null) {
                 loads.supplyOldest(deadLetters.isBehind());
@@ -112,7 +116,7 @@ public final class ElasticFeed implements Feed {
     /** In the past if only a load can tell; never while no load can start. */
     private long nextExpiryMillis() {
         MessageLine oldest = buckets.oldest();
-        if (oldest == null) {
+        if (oldest == null || gate.holds(oldest.headPosition())) {
             return QueueEntry.NEVER;
         }
         BucketEntry head = oldest.head();

@@ -28,7 +28,7 @@ public class QueueEntry {
 
     private Message message;
     private final long position;
-    private final long expiresAtMillis;
+    private long expiresAtMillis;
     private final byte priority;
 
     /** How often it was delivered and came back. */
@@ -113,6 +113,11 @@ public class QueueEntry {
     /** When it expires, in milliseconds since the epoch; {@link Long#MAX_VALUE} if it does not. */
     public long expiresAtMillis() {
         return expiresAtMillis;
+    }
+
+    /** Has it expire no earlier than at this time. */
+    public void postponeExpiry(long millis) {
+        expiresAtMillis = Math.max(expiresAtMillis, millis);
     }
 
     /** From 0 to 255. It selects the message's sequence in the {@code PriorityBacklog}. */

@@ -10,7 +10,10 @@ public enum StateSlot {
     BARRIERS(2),
     ASSIGNMENTS(3),
     /** The ids in the deduplication window. They take many records. */
-    IDS(4);
+    IDS(4),
+
+    /** The position of an ordered ring's gate, and when it released which messages. */
+    GATE(8);
 
     /** It is stored, so it must not change. */
     final byte number;

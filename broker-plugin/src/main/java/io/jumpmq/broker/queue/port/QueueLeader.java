@@ -38,6 +38,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** At most how many unsettled messages precede the barrier of a drain's epoch. Any thread; a moment old. */
     long messagesBefore(long epoch);
 
+    /** Whether it blocks publishers, because an ordered ring's wait holds more than its length limit. Any thread. */
+    boolean isGateFull();
+
     /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
 

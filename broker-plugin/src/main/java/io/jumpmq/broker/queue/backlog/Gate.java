@@ -1,0 +1,181 @@
+package io.jumpmq.broker.queue.backlog;
+
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+
+/**
+ * Holds a queue's newer messages while an ordered ring changes, and keeps the queue's limits from dropping them for that.
+ *
+ * <ul>
+ *   <li>A held message does not expire. Its TTL starts when the gate releases it.
+ *   <li>Held messages do not count towards a length limit. Nor does the backlog that they leave behind, while consumers
+ *       work it off. When held messages alone exceed a limit, the gate {@linkplain #isFull is full}.
+ * </ul>
+ */
+public final class Gate {
+    /** Beyond this number the two oldest are merged, which can only lengthen a TTL. */
+    private static final int MAX_RELEASES = 100;
+
+    /** The gate released the positions from {@code first} to below {@code end} at this time. */
+    private record Release(long first, long end, long atMillis) {}
+
+    private final Backlog ready;
+    private final QueueStorage storage;
+
+    /** Those whose messages may still be in the queue, the oldest first. */
+    private final ArrayDeque<Release> releases = new ArrayDeque<>(0);
+
+    private QueueLimits limits;
+    private long position = Backlog.NO_GATE;
+
+    // The part of the backlog that the length limits ignore. It grows only behind the gate, and shrinks with the
+    // backlog.
+    private long exemptCount;
+    private long exemptBytes;
+
+    public Gate(QueueSettings settings, Backlog ready, QueueStorage storage) {
+        this.limits = new QueueLimits(settings);
+        this.ready = ready;
+        this.storage = storage;
+        storage.afterLoad(this::restartTtl);
+    }
+
+    public void adopt(QueueSettings settings) {
+        limits = new QueueLimits(settings);
+    }
+
+    /** The first position that it holds; {@link Backlog#NO_GATE} while it is open. */
+    public long position() {
+        return position;
+    }
+
+    public boolean isClosed() {
+        return position != Backlog.NO_GATE;
+    }
+
+    public boolean holds(long messagePosition) {
+        return messagePosition >= position;
+    }
+
+    /**
+     * Holds the messages from this position on, and releases the earlier ones. It delivers nothing: a tick must follow.
+     *
+     * @param oldestPosition no ready or unsettled message has a lower position
+     */
+    public void moveTo(long next, long oldestPosition, long nowMillis) {
+        long first = position;
+        long end = Math.min(next, storage.nextPosition());
+        position = next;
+        ready.setGate(next);
+        releases.removeIf(release -> release.end <= oldestPosition);
+        if (first < end && ready.count() > 0) {
+            add(new Release(first, end, nowMillis));
+            ready.forEachHeld(this::restartTtl);
+        }
+    }
+
+    private void add(Release release) {
+        assert release.first < release.end && release.end <= position : release + " passes the gate at " + position;
+        if (releases.size() == MAX_RELEASES) {
+            Release oldest = releases.remove();
+            Release second = releases.remove();
+            releases.addFirst(new Release(
+                    Math.min(oldest.first, second.first), Math.max(oldest.end, second.end), second.atMillis));
+        }
+        releases.add(release);
+    }
+
+    /** The log keeps the expiry that a message got on arrival. A TTL of 0 lasts for the tick that follows the release. */
+    private void restartTtl(QueueEntry entry) {
+        if (!releases.isEmpty() && entry.expiresAtMillis() != QueueEntry.NEVER) {
+            for (Release release : releases) {
+                if (release.first <= entry.position() && entry.position() < release.end) {
+                    entry.postponeExpiry(
+                            Math.max(release.atMillis + 1, limits.expiry(entry.message(), release.atMillis)));
+                }
+            }
+        }
+    }
+
+    // Length limits.
+
+    /** A published message is about to enter the backlog. */
+    public void arriving(QueueEntry entry) {
+        shrinkExemption();
+        if (holds(entry.position())) {
+            exemptCount++;
+            exemptBytes += entry.bodyBytes();
+        }
+    }
+
+    /** Whether the queue must refuse a message, if so many are added to its backlog. */
+    public boolean requiresRefusal(long addedCount, long addedBytes) {
+        shrinkExemption();
+        return limits.requireRefusal(
+                ready.count() - exemptCount + addedCount, ready.bytes() - exemptBytes + addedBytes);
+    }
+
+    /** Whether the queue must drop its head. If it overflows after the released messages have left, the exemption ends. */
+    public boolean requiresDrop() {
+        shrinkExemption();
+        if (!limits.requireDrop(ready.count() - exemptCount, ready.bytes() - exemptBytes)) {
+            return false;
+        } else if (exemptCount > 0 && !isClosed() && !hasReleased()) {
+            exemptCount = 0;
+            exemptBytes = 0;
+        }
+        return true;
+    }
+
+    /** Whether it holds more than the queue's length limit. Publishers must then wait until it opens. */
+    public boolean isFull() {
+        shrinkExemption();
+        return isClosed() && limits.isExceededBy(exemptCount, exemptBytes);
+    }
+
+    private void shrinkExemption() {
+        if (exemptCount > 0) {
+            exemptCount = Math.min(exemptCount, ready.count());
+            exemptBytes = Math.min(exemptBytes, ready.bytes());
+        }
+        assert exemptCount > 0 || exemptBytes == 0 : exemptBytes + " exempt bytes belong to no message";
+    }
+
+    private boolean hasReleased() {
+        return !releases.isEmpty() && ready.firstPosition() < releases.getLast().end;
+    }
+
+    // The log.
+
+    /** The stored format: the gate's position, then the first position, the end and the time of each release, in 8 bytes each. */
+    public byte[] encode() {
+        ByteBuffer out = ByteBuffer.allocate((1 + 3 * releases.size()) * Long.BYTES);
+        out.putLong(position);
+        releases.forEach(
+                release -> out.putLong(release.first).putLong(release.end).putLong(release.atMillis));
+        return out.array();
+    }
+
+    /**
+     * Continues from an earlier leader's gate, once the backlog has recovered, and moves it to where the catalog has it now.
+     * The log does not say how many messages were held, so the whole backlog is exempt if any of it may have been.
+     *
+     * @param encoded empty if no leader has stored its gate
+     */
+    public void restore(byte[] encoded, long next, long nowMillis) {
+        ByteBuffer in = ByteBuffer.wrap(encoded);
+        position = in.hasRemaining() ? in.getLong() : Backlog.NO_GATE;
+        while (in.hasRemaining()) {
+            releases.add(new Release(in.getLong(), in.getLong(), in.getLong()));
+        }
+        if (next != position || isClosed()) {
+            moveTo(next, ready.firstPosition(), nowMillis);
+        }
+        if (isClosed() || hasReleased()) {
+            exemptCount = ready.count();
+            exemptBytes = ready.bytes();
+        }
+    }
+}
