@@ -1,5 +1,7 @@
 package io.jumpmq.bench.soak;
 
+import com.rabbitmq.client.MessageProperties;
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.jumpmq.bench.suite.Await;
 import io.jumpmq.bench.suite.Broker;
@@ -38,6 +40,7 @@ final class Churn implements AutoCloseable {
         repeat(() -> {
             runTemporaryApplication(temporary);
             temporary.retry("an exclusive queue", () -> useExclusiveQueue(temporary));
+            temporary.perform("an expiring queue", channel -> abandonQueue(temporary, channel));
             monitor();
         });
     }
@@ -54,7 +57,7 @@ final class Churn implements AutoCloseable {
         try {
             String exchange = Clients.unique("EXCLUSIVE");
             String queue =
-                    channel.queueDeclare("", false, true, false, Map.of()).getQueue();
+                    channel.queueDeclare("", false, true, false, Map.of("x-expires", Kind.LIFETIME_MILLIS)).getQueue();
             channel.exchangeDeclare(exchange, "x-consistent-hash", false, true, Map.of());
             channel.queueBind(queue, exchange, "1");
             clients.count(Count.QUEUES, 1);
@@ -67,6 +70,18 @@ final class Churn implements AutoCloseable {
         } finally {
             clients.close(channel);
         }
+    }
+
+    /** Only its timer deletes the queue. One message expires before it, and the other with it. */
+    private static void abandonQueue(Clients clients, Channel channel) throws IOException {
+        String queue = Clients.unique("EXPIRING");
+        Map<String, Object> arguments = Map.of("x-queue-type", anyOf(List.of("classic", "quorum")), "x-expires", 5_000);
+        channel.queueDeclare(queue, true, false, false, arguments);
+        for (int ttl : new int[] {1_000, Kind.LIFETIME_MILLIS}) {
+            AMQP.BasicProperties properties = MessageProperties.PERSISTENT_BASIC.builder().expiration(Integer.toString(ttl)).build();
+            channel.basicPublish("", queue, properties, new byte[1_000]);
+        }
+        clients.count(Count.QUEUES, 1);
     }
 
     /** Some statistics exist only while they are read. */

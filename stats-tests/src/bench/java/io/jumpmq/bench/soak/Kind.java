@@ -14,6 +14,9 @@ enum Kind {
     RING("classic", 3),
     ORDERED_RING("quorum", 3);
 
+    /** Longer than any run, so that no message expires, and a timer that outlives its queue shows as a leak. */
+    static final int LIFETIME_MILLIS = 7 * 24 * 3_600_000;
+
     private final String queueType;
     final int queues;
 
@@ -47,6 +50,8 @@ enum Kind {
     /** With few buckets and short lifetimes, an elastic queue reaches its full size early in the warm-up. */
     void declareQueue(Channel channel, String name) throws IOException {
         Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", queueType));
+        arguments.put("x-expires", LIFETIME_MILLIS);
+        arguments.put("x-message-ttl", LIFETIME_MILLIS);
         if (isElastic()) {
             arguments.put("x-elastic", true);
             arguments.put("x-elastic-buckets", 32);
