@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.Gone;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Delay;
@@ -155,7 +156,7 @@ public final class VirtualHost {
 
     /** The same for what may be gone by now. */
     DestinationCodec<Destination> pastNames() {
-        return names(Gone::new);
+        return names((kind, missing) -> new Gone(kind == DestinationKind.QUEUE, missing));
     }
 
     /** How routers write destinations. */

@@ -152,7 +152,7 @@ public final class ConsistentHashExchange implements ExchangeType {
          * @param before what the ring was, as {@link #notes} tells it
          */
         public void note(long atMillis, String user, byte[] before, DestinationCodec<Destination> names) {
-            history.add(new RingHistory.Note(atMillis, user, RingSnapshot.decode(before, codec(names))));
+            history.add(new RingHistory.Note(atMillis, user, RingSnapshot.decode(before, codec(names, RingMember::former))));
         }
 
         /** What is known of changes, the newest first, and the bytes of what the ring was before each. */
@@ -206,7 +206,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             ring.setWeights(weights);
             wanted.forEach((destination, weight) -> {
                 if (weight == 0) {
-                    members.remove(destination);
+                    forget(destination);
                 }
             });
         }
@@ -230,7 +230,14 @@ public final class ConsistentHashExchange implements ExchangeType {
         @Override
         public void unbind(Binding binding) {
             ring.remove(member(binding.destination()));
-            members.remove(binding.destination());
+            forget(binding.destination());
+        }
+
+        private void forget(Destination destination) {
+            RingMember left = members.remove(destination);
+            if (left != null) {
+                left.leave();
+            }
         }
 
         private RingMember member(Destination destination) {
@@ -250,7 +257,11 @@ public final class ConsistentHashExchange implements ExchangeType {
                         "the snapshot's algorithm is " + state.algorithm() + ", the exchange's " + algorithm);
             }
             ring = new Ring<>(state);
-            members.values().retainAll(state.weights().keySet());
+            for (RingMember member : List.copyOf(members.values())) {
+                if (!state.weights().containsKey(member)) {
+                    forget(member.destination());
+                }
+            }
         }
 
         /** The binding keys that it means, by destination. */
@@ -310,7 +321,17 @@ public final class ConsistentHashExchange implements ExchangeType {
                 if (hotKeys.wants()) {
                     hotKeys.see(KeySource.bytes(hashed), hash);
                 }
-                found.accept(member.destination());
+                accept(member, message, found);
+            }
+        }
+
+        /** A queue may have been unbound, deleted and collected since this thread read the ring; the new ring decides then. */
+        private void accept(RingMember member, PublishedMessage message, Consumer<Destination> found) {
+            Destination destination = member.destination();
+            if (destination instanceof Gone) {
+                lookUp(message, found);
+            } else {
+                found.accept(destination);
             }
         }
 
@@ -318,7 +339,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         public void lookUp(PublishedMessage message, Consumer<Destination> found) {
             RingMember member = ring.state().destinationOf(KeySource.hash(algorithm, source.keyOf(message)));
             if (member != null) {
-                found.accept(member.destination());
+                accept(member, message, found);
             }
         }
 

@@ -2,20 +2,55 @@ package io.jumpmq.broker.exchange;
 
 import io.jumpmq.metrics.EpochCounter;
 import io.jumpmq.plugin.Destination;
+import java.lang.ref.WeakReference;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A destination on a ring, and how many messages went its way. Equal when the destinations are. */
+/**
+ * A destination on a ring, and how many messages went its way. Equal when the destinations are.
+ *
+ * <p>A member that has left the ring stays in its history. From then on it refers to its destination only weakly, so that the
+ * history keeps no deleted queue or exchange in the heap.
+ */
 public final class RingMember {
-    private final Destination destination;
+    private record Past(WeakReference<Destination> destination, Gone gone) {}
+
+    private final int hash;
     private final EpochCounter routed = new EpochCounter();
+
+    /** Null once it has left the ring; {@link #past} is set before that. */
+    private volatile @Nullable Destination current;
+
+    private @Nullable Past past;
 
     /** A member nothing has been routed to. */
     public RingMember(Destination destination) {
-        this.destination = destination;
+        this.hash = destination.hashCode();
+        this.current = destination;
     }
 
+    /** A member of an earlier state of a ring. */
+    static RingMember former(Destination destination) {
+        RingMember member = new RingMember(destination);
+        member.leave();
+        return member;
+    }
+
+    /** The destination; one that was deleted may be replaced by its name, as {@link Gone}. */
     public Destination destination() {
-        return destination;
+        Destination destination = current;
+        if (destination != null) {
+            return destination;
+        }
+        Past left = Objects.requireNonNull(past);
+        return Objects.requireNonNullElse(left.destination.get(), left.gone);
+    }
+
+    /** The ring's current state no longer has this member. On the catalog's loop. */
+    void leave() {
+        Destination destination = destination();
+        past = new Past(new WeakReference<>(destination), new Gone(destination.isQueue(), destination.name()));
+        current = null;
     }
 
     /** Messages that went to it, those of earlier epochs among them. */
@@ -25,16 +60,18 @@ public final class RingMember {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof RingMember that && destination.equals(that.destination);
+        return other instanceof RingMember that
+                && hash == that.hash
+                && destination().equals(that.destination());
     }
 
     @Override
     public int hashCode() {
-        return destination.hashCode();
+        return hash;
     }
 
     @Override
     public String toString() {
-        return destination.toString();
+        return destination().toString();
     }
 }

@@ -3,7 +3,6 @@ package io.jumpmq.management.api;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.Gone;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
@@ -65,10 +64,7 @@ public final class Documents {
     }
 
     public static String name(Destination destination) {
-        if (destination instanceof Gone gone) {
-            return gone.name();
-        }
-        return destination instanceof QueueRecord queue ? queue.name() : ((ExchangeRecord) destination).name();
+        return destination.name();
     }
 
     public static Map<String, @Nullable Object> policy(String vhost, Policy policy) {

@@ -2,6 +2,10 @@ package io.jumpmq.broker.exchange;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.plugin.Destination;
+import java.lang.ref.WeakReference;
+import java.util.Map;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.List;
@@ -11,6 +15,43 @@ import org.junit.jupiter.api.Test;
 class RingHistoryTest {
     private static RingState<RingMember> state(long epoch) {
         return RingState.of(HashAlgorithm.JUMP, epoch, List.of());
+    }
+
+    /** Equal only to itself, as the catalog's queues are. */
+    private static final class Queue implements Destination {
+        @Override
+        public String name() {
+            return "q";
+        }
+
+        @Override
+        public boolean isQueue() {
+            return true;
+        }
+    }
+
+    @Test
+    void theHistoryNamesADeletedQueueWithoutKeepingItInTheHeap() {
+        ConsistentHashRouter router = new ConsistentHashRouter(HashAlgorithm.JUMP, null, null);
+        Destination unbound = new Queue();
+        bindAndUnbind(router, unbound);
+        WeakReference<Destination> deleted = bindAndUnbind(router, new Queue());
+
+        System.gc();
+
+        assertThat(deleted.get()).isNull();
+        assertThat(router.history())
+                .flatExtracting(entry -> entry.change().before().weights().keySet())
+                .extracting(RingMember::destination)
+                .containsExactly(new Gone(true, "q"), unbound);
+    }
+
+    private static WeakReference<Destination> bindAndUnbind(ConsistentHashRouter router, Destination queue) {
+        for (int weight : new int[] {3, 0}) {
+            router.note(1, "ann");
+            router.setWeights(Map.of(queue, weight));
+        }
+        return new WeakReference<>(queue);
     }
 
     @Test
