@@ -202,6 +202,9 @@ public final class Broker {
         @Override
         public void applied(Change change) {
             listeners.forEach(listener -> listener.applied(change));
+            if (change instanceof Change.MemberRemoved) {
+                queues.placement().forgetDeparted();
+            }
         }
 
         @Override

@@ -47,7 +47,8 @@ final class AddressBook {
     }
 
     /** A member at its newest known address; null if it is none. */
-    @Nullable Member member(NodeId node) {
+    @Nullable
+    Member member(NodeId node) {
         Member recorded = cluster.get().member(node);
         return recorded == null ? null : newest(recorded);
     }
@@ -98,6 +99,7 @@ final class AddressBook {
     private void note(Member announced) {
         Member recorded = cluster.get().member(announced.id());
         if (recorded != null) {
+            moved.keySet().removeIf(node -> cluster.get().member(node) == null);
             moved.put(announced.id(), new Moved(recorded, announced));
             LOG.info("Node '{}' has moved to {}:{}", announced.name(), announced.host(), announced.port());
         }

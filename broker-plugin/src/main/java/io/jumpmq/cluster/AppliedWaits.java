@@ -2,6 +2,7 @@ package io.jumpmq.cluster;
 
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +27,17 @@ final class AppliedWaits {
         void requestReport(NodeId member, long index);
     }
 
-    private record Wait(long index, boolean skipsLate, CompletableFuture<List<String>> behind) {}
+    private static final class Wait {
+        final long index;
+        final boolean skipsLate;
+        final CompletableFuture<List<String>> behind = new CompletableFuture<>();
+        Timer timeout = Timer.NONE;
+
+        Wait(long index, boolean skipsLate) {
+            this.index = index;
+            this.skipsLate = skipsLate;
+        }
+    }
 
     private final Loop loop;
     private final Members members;
@@ -42,7 +53,7 @@ final class AppliedWaits {
 
     /** Completes with the sorted names of the members that are still behind at the timeout, or with none as soon as all have the index. */
     CompletableFuture<List<String>> all(long index, long timeoutMillis) {
-        return begin(new Wait(index, false, new CompletableFuture<>()), timeoutMillis);
+        return begin(new Wait(index, false), timeoutMillis);
     }
 
     /**
@@ -58,7 +69,7 @@ final class AppliedWaits {
         Wait last = waits.isEmpty() ? null : waits.get(waits.size() - 1);
         return last != null && last.skipsLate && last.index == index
                 ? last.behind
-                : begin(new Wait(index, true, new CompletableFuture<>()), timeoutMillis);
+                : begin(new Wait(index, true), timeoutMillis);
     }
 
     private CompletableFuture<List<String>> begin(Wait wait, long timeoutMillis) {
@@ -67,16 +78,24 @@ final class AppliedWaits {
         }
         waits.add(wait);
         behind(wait.index).forEach(member -> members.requestReport(member.id(), wait.index));
-        loop.schedule(() -> expire(wait), timeoutMillis);
+        wait.timeout = loop.schedule(() -> expire(wait), timeoutMillis);
         return wait.behind;
     }
 
     /** Ends the waits that are over. To be called when a member's index or reachability has changed. */
     void update() {
-        missed.entrySet().removeIf(late -> members.appliedIndex(late.getKey()) >= late.getValue());
+        missed.entrySet()
+                .removeIf(late -> members.appliedIndex(late.getKey()) >= late.getValue() || hasLeft(late.getKey()));
         List<Wait> over = waits.stream().filter(wait -> awaited(wait).isEmpty()).toList();
         waits.removeAll(over);
+        over.forEach(wait -> wait.timeout.cancel());
         over.forEach(wait -> wait.behind.complete(List.of()));
+    }
+
+    /** A node's report is dropped when it leaves the cluster. */
+    private boolean hasLeft(NodeId node) {
+        return members.appliedIndex(node) < 0
+                && members.reachable().stream().noneMatch(member -> member.id().equals(node));
     }
 
     private void expire(Wait wait) {

@@ -183,6 +183,7 @@ public final class Catalog {
 
     void remove(NodeId node) {
         nodes.remove(node);
+        replicas.forget(node);
         cluster.remove(node);
     }
 

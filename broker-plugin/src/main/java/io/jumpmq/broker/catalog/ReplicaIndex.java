@@ -82,6 +82,11 @@ public final class ReplicaIndex {
         }
     }
 
+    /** A node has left the cluster, after its queues. */
+    void forget(NodeId node) {
+        nodes.computeIfPresent(node, (unused, its) -> its.leaderCounts + its.replicas == 0 ? null : its);
+    }
+
     private OnNode on(NodeId node) {
         return nodes.computeIfAbsent(node, unused -> new OnNode());
     }

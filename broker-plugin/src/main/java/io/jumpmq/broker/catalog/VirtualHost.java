@@ -1,7 +1,7 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.exchange.Gone;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.Gone;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;

@@ -152,7 +152,8 @@ public final class ConsistentHashExchange implements ExchangeType {
          * @param before what the ring was, as {@link #notes} tells it
          */
         public void note(long atMillis, String user, byte[] before, DestinationCodec<Destination> names) {
-            history.add(new RingHistory.Note(atMillis, user, RingSnapshot.decode(before, codec(names, RingMember::former))));
+            history.add(new RingHistory.Note(
+                    atMillis, user, RingSnapshot.decode(before, codec(names, RingMember::former))));
         }
 
         /** What is known of changes, the newest first, and the bytes of what the ring was before each. */

@@ -31,6 +31,9 @@ public interface QueuePlacement {
         here.discard(queue);
     }
 
+    /** Drops what it keeps for nodes that have left the cluster. */
+    default void forgetDeparted() {}
+
     /** Any thread. */
     default TransferLimits limits() {
         return TransferLimits.DEFAULT;

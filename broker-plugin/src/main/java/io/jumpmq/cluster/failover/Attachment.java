@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.failover;
 
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.LeaderPort;
 
 /**
@@ -34,6 +35,9 @@ final class Attachment {
 
     /** Whether the leader has answered a request that was sent after its resignation. */
     boolean isDrained;
+
+    /** Ends the wait for the leader's last answers. */
+    Timer drainTimeout = Timer.NONE;
 
     Attachment(Route route) {
         this.port = route.port();

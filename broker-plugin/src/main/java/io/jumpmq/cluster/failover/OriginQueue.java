@@ -2,6 +2,7 @@ package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -74,7 +75,7 @@ final class OriginQueue {
     /** When the catalog last began an epoch. Its leader is about to start, however long the pause has lasted. */
     private long epochMillis;
 
-    private boolean isCheckpointScheduled;
+    private @Nullable Timer nextCheckpoint;
 
     OriginQueue(FailoverQueue queue, Origins.OriginLoop origin) {
         this.queue = queue;
@@ -90,7 +91,8 @@ final class OriginQueue {
 
     // For the parts.
 
-    @Nullable Attachment attachment() {
+    @Nullable
+    Attachment attachment() {
         return attachment;
     }
 
@@ -283,11 +285,10 @@ final class OriginQueue {
 
     /** Something was sent that the leader has to make safe. All queues use the same tick, and so share a commit. */
     void checkpointSoon() {
-        if (!isCheckpointScheduled) {
-            isCheckpointScheduled = true;
-            loop.scheduleTick(
+        if (nextCheckpoint == null) {
+            nextCheckpoint = loop.scheduleTick(
                     () -> {
-                        isCheckpointScheduled = false;
+                        nextCheckpoint = null;
                         checkpoint();
                     },
                     route.isReplicated() ? CHECKPOINT_MILLIS : UNREPLICATED_CHECKPOINT_MILLIS);
@@ -333,13 +334,9 @@ final class OriginQueue {
         if (leader.takesWork()) {
             drain(leader);
         }
-        loop.schedule(
-                () -> {
-                    if (!leader.hasEnded()) {
-                        retry(leader);
-                    }
-                },
-                Retries.LEADER_WAIT_MILLIS);
+        if (!leader.hasEnded() && leader.drainTimeout.equals(Timer.NONE)) {
+            leader.drainTimeout = loop.schedule(() -> retry(leader), Retries.LEADER_WAIT_MILLIS);
+        }
     }
 
     private void drain(Attachment leader) {
@@ -428,6 +425,7 @@ final class OriginQueue {
         }
         leader.port.detach(loop);
         leader.phase = Phase.ENDED;
+        leader.drainTimeout.cancel();
         attachment = null;
         publishes.detached();
         requests.detached();
@@ -453,5 +451,9 @@ final class OriginQueue {
         settlements.fail();
         consumers.fail(queue.record().isDeleted());
         requests.fail();
+        if (nextCheckpoint != null && queue.record().isDeleted()) {
+            nextCheckpoint.cancel();
+            nextCheckpoint = null;
+        }
     }
 }

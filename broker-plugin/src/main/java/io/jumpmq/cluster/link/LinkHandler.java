@@ -14,6 +14,7 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
@@ -233,7 +234,9 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         handOver();
         if (isClosing) {
             context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
-            context().executor().schedule(() -> context().close(), GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
+            Future<?> deadline =
+                    context().executor().schedule(() -> context().close(), GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
+            context().channel().closeFuture().addListener(closed -> deadline.cancel(false));
         } else {
             context().flush();
         }

@@ -184,9 +184,13 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     private void open(Route route, LaneHandler handler, Outgoing.Dialer dialer) {
-        Outgoing caller =
-                outgoing.computeIfAbsent(route, unused -> new Outgoing(route.loop, dialer, new Backoff(random)));
-        route.loop.submit(caller::open, handler);
+        route.loop.submit(opener -> caller(route, dialer).open(opener), handler);
+    }
+
+    /** On the route's loop, which alone adds and removes it. */
+    private Outgoing caller(Route route, Outgoing.Dialer dialer) {
+        return outgoing.computeIfAbsent(
+                route, unused -> new Outgoing(route.loop, dialer, new Backoff(random), () -> outgoing.remove(route)));
     }
 
     private void linked(NodeId peer) {
@@ -287,7 +291,8 @@ public final class NettyLinks implements Links, AutoCloseable {
         return suspicion;
     }
 
-    @Nullable LaneAcceptor acceptor(Service service) {
+    @Nullable
+    LaneAcceptor acceptor(Service service) {
         return acceptors.get(service);
     }
 

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,9 +13,14 @@ final class Outgoing {
         void dial(Outgoing caller);
     }
 
+    /** A route that has had no connection and no caller for this long is forgotten: its peer may have left for good. */
+    static final long UNUSED_MILLIS = 30_000;
+
     private final Loop loop;
     private final Dialer dialer;
     private final Backoff backoff;
+    private final Runnable forget;
+    private Timer unused = Timer.NONE;
     private List<LaneHandler> waiting = new ArrayList<>();
     private @Nullable OpenLink link;
     private boolean isDialing;
@@ -22,13 +28,15 @@ final class Outgoing {
     /** Whether the attempt in flight began before the peer returned, so that its failure does not count. */
     private boolean isDialOutdated;
 
-    Outgoing(Loop loop, Dialer dialer, Backoff backoff) {
+    Outgoing(Loop loop, Dialer dialer, Backoff backoff, Runnable forget) {
         this.loop = loop;
         this.dialer = dialer;
         this.backoff = backoff;
+        this.forget = forget;
     }
 
     void open(LaneHandler handler) {
+        unused.cancel();
         waiting.add(handler);
         long pauseMillis = backoff.pause(loop.nowMillis());
         if (pauseMillis > 0) {
@@ -88,6 +96,8 @@ final class Outgoing {
         }
         link = null;
         isDialing = false;
+        unused.cancel();
+        unused = loop.schedule(forget, UNUSED_MILLIS);
         for (LaneHandler handler : takeWaiting()) {
             try {
                 handler.closed(reason);

@@ -2,6 +2,7 @@ package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.cluster.Cluster.Respondent;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -66,7 +67,8 @@ public final class Rpc {
         loop.submit(
                 (Client client) -> {
                     open.accept(client);
-                    loop.schedule(() -> client.close("no response within " + TIMEOUT_MILLIS + " ms"), TIMEOUT_MILLIS);
+                    client.timeout = loop.schedule(
+                            () -> client.close("no response within " + TIMEOUT_MILLIS + " ms"), TIMEOUT_MILLIS);
                 },
                 new Client(Fragments.newMessage().writeByte(subject.code).writeBytes(request), response));
         return response;
@@ -78,6 +80,7 @@ public final class Rpc {
         private final ByteBuf request;
         private final long id;
         private @Nullable Lane lane;
+        private Timer timeout = Timer.NONE;
         private boolean isClosed;
 
         Client(ByteBuf request, CompletableFuture<byte[]> response) {
@@ -117,6 +120,7 @@ public final class Rpc {
         @Override
         public void closed(String reason) {
             isClosed = true;
+            timeout.cancel();
             lane = null;
             pending.failAll(reason);
         }

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +56,7 @@ public final class ClusterQueues implements QueuePlacement {
     private final DropCounters drops = new DropCounters();
 
     private final Map<NodeId, LeaderNode> peers = new ConcurrentHashMap<>();
+    private final AtomicLong lanes = new AtomicLong();
 
     private final Visitors visitors = new Visitors();
 
@@ -265,7 +268,8 @@ public final class ClusterQueues implements QueuePlacement {
 
     /** Whether a node leads queues that this process cannot reach. Any thread. */
     public boolean missesQueuesOf(NodeId node) {
-        return !reaches(node) && !peer(node).queues().isEmpty();
+        LeaderNode peer = peers.get(node);
+        return peer != null && !peer.isReachable() && !peer.queues().isEmpty();
     }
 
     public void setCutLink(String description) {
@@ -281,7 +285,23 @@ public final class ClusterQueues implements QueuePlacement {
         return peers.computeIfAbsent(
                 node,
                 unused -> new LeaderNode(
-                        node, self, formats, links, loops, drops, parts().node.backpressure()));
+                        node, self, formats, links, loops, drops, parts().node.backpressure(), lanes, this::linkIdle));
+    }
+
+    private void linkIdle() {
+        parts().node.commands().loop().submit(ClusterQueues::forgetDeparted, this);
+    }
+
+    /** Routers are no members, so each is forgotten with its last lane. */
+    @Override
+    public void forgetDeparted() {
+        ClusterRecord cluster = parts().node.commands().catalog().cluster();
+        peers.values().removeIf(peer -> cluster.member(peer.node()) == null && peer.isIdle());
+    }
+
+    /** The nodes and routers for which it keeps links. */
+    Set<NodeId> peers() {
+        return Set.copyOf(peers.keySet());
     }
 
     @Override

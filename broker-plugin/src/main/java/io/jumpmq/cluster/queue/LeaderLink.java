@@ -18,10 +18,9 @@ final class LeaderLink {
     private final Links links;
     private final Loop loop;
     private @Nullable OriginLane lane;
-    private boolean isConnecting;
+    private volatile boolean isConnecting;
     private boolean hasTried;
     private volatile boolean isDown;
-    private long lanes;
     private volatile Map<Long, QueueLag> lags = Map.of();
     private volatile QueueLag unreceived = QueueLag.NONE;
 
@@ -54,7 +53,8 @@ final class LeaderLink {
     }
 
     /** Null if the node is unreachable. */
-    @Nullable OriginLane lane() {
+    @Nullable
+    OriginLane lane() {
         if (!hasTried && peer.isUsed()) {
             connect(); // A client may know of the first queue before this loop has connected.
         }
@@ -66,13 +66,18 @@ final class LeaderLink {
         return isDown;
     }
 
+    /** Whether no lane is open or opening. Any thread. */
+    boolean isIdle() {
+        return !isConnecting;
+    }
+
     /** Opens a lane, unless one is open or opening. */
     void connect() {
         if (isConnecting) {
             return;
         }
         isConnecting = true;
-        OriginLane next = new OriginLane(this, ++lanes);
+        OriginLane next = new OriginLane(this, peer.nextLane());
         if (!hasTried) {
             hasTried = true;
             awaitOpening(next);
@@ -159,6 +164,7 @@ final class LeaderLink {
             connect();
         } else {
             hasTried = false;
+            peer.linkIdle();
         }
     }
 }

@@ -46,6 +46,10 @@ final class LeaderNode {
 
     private final Backpressure backpressure;
 
+    /** The last lane number. All peers share it, so that the numbers still grow after a peer was forgotten. */
+    private final AtomicLong lanes;
+
+    private final Runnable onLinkIdle;
     private final DropCounters drops;
     private final LongAdder dropped = new LongAdder();
 
@@ -59,7 +63,11 @@ final class LeaderNode {
             Links links,
             List<Loop> loops,
             DropCounters drops,
-            Backpressure backpressure) {
+            Backpressure backpressure,
+            AtomicLong lanes,
+            Runnable onLinkIdle) {
+        this.lanes = lanes;
+        this.onLinkIdle = onLinkIdle;
         this.backpressure = backpressure;
         this.drops = drops;
         this.node = node;
@@ -101,6 +109,20 @@ final class LeaderNode {
 
     private void connectAll() {
         links.forEach(link -> link.loop().submit(connect, link));
+    }
+
+    long nextLane() {
+        return lanes.incrementAndGet();
+    }
+
+    /** A loop's lane has closed, and no queue needs another. */
+    void linkIdle() {
+        onLinkIdle.run();
+    }
+
+    /** Whether it has neither a queue nor a lane. */
+    boolean isIdle() {
+        return !isUsed() && links.stream().allMatch(LeaderLink::isIdle);
     }
 
     void laneOpened() {
@@ -166,12 +188,14 @@ final class LeaderNode {
     }
 
     /** The calling loop's lane, or null if the node is unreachable. */
-    @Nullable OriginLane lane(Loop from) {
+    @Nullable
+    OriginLane lane(Loop from) {
         return links.get(from.index()).lane();
     }
 
     /** As {@link #lane}, but connects even if the node has no queue. For direct replies. */
-    @Nullable OriginLane connected(Loop from) {
+    @Nullable
+    OriginLane connected(Loop from) {
         LeaderLink link = links.get(from.index());
         link.connect();
         return link.lane();
@@ -200,7 +224,8 @@ final class LeaderNode {
         return standby.contains(consumer);
     }
 
-    @Nullable String tag(long consumer) {
+    @Nullable
+    String tag(long consumer) {
         return consumers.get(consumer);
     }
 
@@ -222,7 +247,8 @@ final class LeaderNode {
         return reported.isEmpty() ? backpressure.forwarding().reason() : reported;
     }
 
-    @Nullable RemoteQueue queue(long id) {
+    @Nullable
+    RemoteQueue queue(long id) {
         return queues.get(id);
     }
 

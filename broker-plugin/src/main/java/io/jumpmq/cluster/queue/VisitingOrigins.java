@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.runtime.Claimants;
 import java.util.ArrayList;
@@ -13,9 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The origins on other nodes whose lanes end on one loop: the lane that each uses now, and what it left when its last one broke. */
 final class VisitingOrigins {
+    /** An origin is forgotten this long after its last lane has closed, which is long after any older link has timed out. */
+    private static final long FORGET_MILLIS = 600_000;
 
     /** @param host null once the lane has closed */
-    private record Visit(long lane, @Nullable QueueHost host) {}
+    private record Visit(long lane, @Nullable QueueHost host, Timer expiry) {}
 
     private record Key(long origin, LeaderPort leader) {}
 
@@ -40,16 +43,22 @@ final class VisitingOrigins {
         if (last != null && last.lane >= lane) {
             return last.lane == lane;
         }
-        visits.put(origin, new Visit(lane, host));
-        if (last != null && last.host != null) {
-            last.host.end("the peer has opened a new lane");
+        visits.put(origin, new Visit(lane, host, Timer.NONE));
+        if (last != null) {
+            last.expiry.cancel();
+            if (last.host != null) {
+                last.host.end("the peer has opened a new lane");
+            }
         }
         return true;
     }
 
     /** A lane has closed. Only its number is kept, to refuse older lanes. */
     void leave(long origin, QueueHost host) {
-        visits.computeIfPresent(origin, (unused, visit) -> visit.host == host ? new Visit(visit.lane, null) : visit);
+        Visit visit = visits.get(origin);
+        if (visit != null && visit.host == host) {
+            visits.put(origin, new Visit(visit.lane, null, loop.schedule(() -> visits.remove(origin), FORGET_MILLIS)));
+        }
     }
 
     /**

@@ -51,6 +51,7 @@ final class InSyncPolicy {
     /** The set has a new version, so no earlier request can succeed any more. */
     void adopt(@Nullable ReplicaSet before, ReplicaSet now) {
         proposed.clear();
+        probations.keySet().removeIf(node -> now.replicaOn(node) == null);
         for (FollowerSession follower : leadership.sessions()) {
             boolean isInSync = now.inSync().contains(follower.node());
             follower.await(isInSync);

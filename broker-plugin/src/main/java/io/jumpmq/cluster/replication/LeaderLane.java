@@ -87,6 +87,10 @@ final class LeaderLane implements LaneHandler {
         followers.remove(follower);
     }
 
+    boolean hasFollowers() {
+        return !followers.isEmpty();
+    }
+
     private void connect() {
         if (!isConnecting) {
             isConnecting = true;

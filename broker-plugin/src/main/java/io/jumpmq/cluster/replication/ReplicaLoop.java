@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -131,7 +132,17 @@ final class ReplicaLoop {
     /** A queue whose messages all pass straight to consumers writes nothing, and yet uses up its epoch's positions. */
     private void sweep() {
         List.copyOf(replicas.values()).forEach(LocalReplica::review);
+        forgetDeparted();
         loop.schedule(this::sweep, SWEEP_MILLIS);
+    }
+
+    private void forgetDeparted() {
+        Predicate<NodeId> hasLeft = id -> node.commands().catalog().cluster().member(id) == null;
+        outgoing.entrySet()
+                .removeIf(lane ->
+                        hasLeft.test(lane.getKey().node) && !lane.getValue().hasFollowers());
+        loopCounts.keySet().removeIf(hasLeft);
+        loggedSlowMillis.keySet().removeIf(hasLeft);
     }
 
     /** Proposes a request to the catalog, in one command with the others of this turn. */

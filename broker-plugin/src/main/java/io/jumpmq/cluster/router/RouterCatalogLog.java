@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.log.CatalogLog.Batch;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.cluster.ClientConnections;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.value.AmqpException;
@@ -32,7 +33,7 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     private static final String EXCLUSIVE_QUEUES_LOST =
             "the router lost its link to the node with this connection's exclusive queues: reconnect and declare them again";
 
-    private record Waiting(Consumer<ConnectionLease> send, Runnable giveUp) {}
+    private record Waiting(Consumer<ConnectionLease> send, Timer timeout) {}
 
     private final Loop loop;
     private final LongSupplier clock;
@@ -77,7 +78,9 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     public void connected(ConnectionLease newLease) {
         lease = newLease;
         while (!waiting.isEmpty()) {
-            waiting.remove().send.accept(newLease);
+            Waiting next = waiting.remove();
+            next.timeout.cancel();
+            next.send.accept(newLease);
         }
         firstConnection.complete(null);
     }
@@ -123,15 +126,13 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
             send.accept(lease);
             return;
         }
-        Waiting one = new Waiting(send, giveUp);
-        waiting.add(one);
-        loop.schedule(
+        Timer timeout = loop.schedule(
                 () -> {
-                    if (waiting.remove(one)) {
-                        one.giveUp.run();
-                    }
+                    waiting.removeIf(one -> one.send.equals(send));
+                    giveUp.run();
                 },
                 RECONNECT_MILLIS);
+        waiting.add(new Waiting(send, timeout));
     }
 
     private void send(byte kind, Batch batch, ConnectionLease current, Consumer<List<Outcome>> answer) {

@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
@@ -89,7 +90,7 @@ final class TransactionMode implements ChannelMode {
     public void close() {
         rollBack();
         if (pending != null) {
-            channel.loop().schedule(pending::giveUp, CLOSED_COMMIT_MILLIS);
+            pending.timeout = channel.loop().schedule(pending::giveUp, CLOSED_COMMIT_MILLIS);
         }
     }
 
@@ -110,6 +111,9 @@ final class TransactionMode implements ChannelMode {
 
         private final List<Settle> settled;
         private boolean failed;
+
+        /** Set when the channel has closed. */
+        private Timer timeout = Timer.NONE;
 
         /** Whether a message has not reached its queue's node, for all that is known. */
         private boolean isLost;
@@ -175,6 +179,7 @@ final class TransactionMode implements ChannelMode {
             }
             if (--open == 0) {
                 pending = null;
+                timeout.cancel();
                 if (failed) {
                     channel.fail(
                             new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"),

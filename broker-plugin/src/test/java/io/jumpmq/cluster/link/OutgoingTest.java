@@ -14,8 +14,9 @@ class OutgoingTest {
     private final SimulatedNode node = new SimulatedNode(
             Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(1, 1 << 20, 1 << 20));
     private int dials;
-    private final Outgoing outgoing =
-            new Outgoing(node.loops().get(0), caller -> dials++, new Backoff(new SplittableRandom(1)));
+    private int forgotten;
+    private final Outgoing outgoing = new Outgoing(
+            node.loops().get(0), caller -> dials++, new Backoff(new SplittableRandom(1)), () -> forgotten++);
     private final Listener handler = new Listener() {
         @Override
         public void expected() {
@@ -50,6 +51,17 @@ class OutgoingTest {
         assertThat(dials).isEqualTo(3);
         outgoing.closed("refused");
         assertThat(handler.told).containsExactly("expected", "closed: refused");
+    }
+
+    @Test
+    void aRouteIsForgottenOnlyWhenItHasNoConnectionAndNoCaller() {
+        failAndOpenAgain();
+        node.advance(Outgoing.UNUSED_MILLIS);
+        assertThat(forgotten).isZero();
+
+        outgoing.closed("refused");
+        node.advance(Outgoing.UNUSED_MILLIS);
+        assertThat(forgotten).isOne();
     }
 
     @Test

@@ -66,6 +66,18 @@ class RpcTest {
     }
 
     @Test
+    void anAnsweredRequestLeavesNoTimerThatHoldsItsBytes() {
+        new Rpc(server, loop).serve(Subject.OPERATIONS, CompletableFuture::completedFuture);
+        assertThat(call(Subject.OPERATIONS, new byte[1])).isCompleted();
+        pass(10);
+        int before = simulation.pendingTimers();
+
+        assertThat(call(Subject.OPERATIONS, new byte[1])).isCompleted();
+
+        assertThat(simulation.pendingTimers()).isEqualTo(before);
+    }
+
+    @Test
     void largeRequestHasTheReleasedFormat() {
         recordRequests();
         assertThat(call(Subject.OPERATIONS, new byte[PAYLOAD])).isNotDone();

@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
@@ -76,6 +77,22 @@ class ClusterQueuesTest {
     void onlyWhatWasRecordedOutlivesAnIncarnation() {
         assertThat(published(port("durable", true, EARLIER))).isEqualTo(PublishOutcome.ACCEPTED);
         assertThat(published(port("transient", false, EARLIER))).isEqualTo(PublishOutcome.UNREACHABLE);
+    }
+
+    @Test
+    void aNodeThatIsNoMemberIsForgottenAfterItsLastQueue() {
+        ClusterQueues placement = (ClusterQueues) node.broker().queues().placement();
+        port("far", true, ELSEWHERE);
+        node.advance(Links.MAX_PAUSE_MILLIS);
+        assertThat(placement.peers()).containsExactly(ELSEWHERE.node());
+
+        long id = node.vhost().requireQueue("far").id();
+        node.broker().commands().prepare(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, "far", id)));
+        for (int second = 0; second < 10; second++) {
+            node.advance(1_000);
+        }
+
+        assertThat(placement.peers()).isEmpty();
     }
 
     @Test

@@ -19,6 +19,7 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Another node, as two loops see it by their own lanes. */
@@ -33,7 +34,9 @@ class LeaderNodeTest {
             new RecordingLinks(),
             node.loops(),
             node.broker().counters().drops(),
-            node.broker().backpressure());
+            node.broker().backpressure(),
+            new AtomicLong(),
+            () -> {});
     private final RemoteQueue queue;
 
     LeaderNodeTest() throws IOException {

@@ -1,8 +1,8 @@
 package io.jumpmq.bench.soak;
 
-import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.bench.suite.Await;
 import io.jumpmq.bench.suite.Broker;
 import io.jumpmq.bench.suite.Node;
@@ -56,8 +56,8 @@ final class Churn implements AutoCloseable {
         Channel channel = clients.openConnection();
         try {
             String exchange = Clients.unique("EXCLUSIVE");
-            String queue =
-                    channel.queueDeclare("", false, true, false, Map.of("x-expires", Kind.LIFETIME_MILLIS)).getQueue();
+            String queue = channel.queueDeclare("", false, true, false, Map.of("x-expires", Kind.LIFETIME_MILLIS))
+                    .getQueue();
             channel.exchangeDeclare(exchange, "x-consistent-hash", false, true, Map.of());
             channel.queueBind(queue, exchange, "1");
             clients.count(Count.QUEUES, 1);
@@ -78,7 +78,10 @@ final class Churn implements AutoCloseable {
         Map<String, Object> arguments = Map.of("x-queue-type", anyOf(List.of("classic", "quorum")), "x-expires", 5_000);
         channel.queueDeclare(queue, true, false, false, arguments);
         for (int ttl : new int[] {1_000, Kind.LIFETIME_MILLIS}) {
-            AMQP.BasicProperties properties = MessageProperties.PERSISTENT_BASIC.builder().expiration(Integer.toString(ttl)).build();
+            AMQP.BasicProperties properties = MessageProperties.PERSISTENT_BASIC
+                    .builder()
+                    .expiration(Integer.toString(ttl))
+                    .build();
             channel.basicPublish("", queue, properties, new byte[1_000]);
         }
         clients.count(Count.QUEUES, 1);
