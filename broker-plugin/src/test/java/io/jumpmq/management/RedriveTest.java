@@ -80,6 +80,119 @@ class RedriveTest extends KeyScenario {
         assertThat(drain("b")).isEqualTo(ofB);
     }
 
+    private void ring(String name, String... queues) throws Exception {
+        channel.exchangeDeclare(name, "x-consistent-hash");
+        for (String queue : queues) {
+            declare(queue, Map.of());
+            channel.queueBind(queue, name, "1");
+        }
+    }
+
+    private void replace(String ring, String from, String to) throws Exception {
+        declare(to, Map.of());
+        channel.queueBind(to, ring, "1");
+        channel.queueUnbind(from, ring, "1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ofTwoRingsThatShareQueuesTheOneThatChoseTheOriginDecides(boolean failsInFirst) throws Exception {
+        String entry = "shared-" + failsInFirst;
+        channel.exchangeDeclare(entry, "fanout");
+        ring(entry + "1", "a", "b");
+        ring(entry + "2", "b", "a");
+        channel.exchangeBind(entry + "1", entry, "");
+        channel.exchangeBind(entry + "2", entry, "");
+        String ring = entry + (failsInFirst ? "1" : "2");
+        publish(ring, "k", Map.of(), "probe");
+        String origin = drain("a").isEmpty() ? "b" : "a";
+        String other = origin.equals("a") ? "b" : "a";
+        drain("b");
+        publish(entry, "k", Map.of(), "1");
+        assertThat(drain(other)).containsExactly("1");
+
+        rejectAll(origin);
+        assertThat(queues(0, "redrive dead")).contains("1 to " + origin);
+        rejectAll(origin);
+        channel.queueUnbind(other, ring, "1");
+        replace(ring, origin, "next");
+        assertThat(queues(0, "redrive dead")).contains("1 to next");
+    }
+
+    @Test
+    void aKeyIsFollowedThroughATopicAndNestedRingsAfterItsOriginIsDeleted() throws Exception {
+        ring("outer");
+        ring("inner1", "first");
+        ring("inner2", "third");
+        ring("unrelated", "other");
+        channel.exchangeBind("unrelated", "amq.topic", "nested");
+        channel.exchangeBind("outer", "amq.topic", "nested");
+        channel.exchangeBind("inner1", "outer", "1");
+        publish("amq.topic", "nested", Map.of(), "1");
+        rejectAll("first");
+
+        replace("inner1", "first", "second");
+        channel.queueDelete("first");
+        assertThat(queues(0, "redrive dead --dry-run")).contains("1 to second");
+        channel.exchangeBind("inner2", "outer", "1");
+        channel.exchangeUnbind("inner1", "outer", "1");
+        assertThat(queues(0, "redrive dead")).contains("1 to third");
+        assertThat(drain("other")).containsExactly("1");
+    }
+
+    @Test
+    void aMessageStaysIfNoSingleQueueHasTakenOverItsKey() throws Exception {
+        ring("shards");
+        for (String shard : List.of("1", "2")) {
+            channel.exchangeDeclare("shard" + shard, "fanout");
+            for (String queue : List.of("billing" + shard, "mail" + shard, "audit")) {
+                declare(queue, Map.of());
+                channel.queueBind(queue, "shard" + shard, "");
+            }
+        }
+        channel.exchangeBind("shard1", "shards", "1");
+        publish("shards", "k", Map.of(), "1");
+        rejectAll("billing1");
+
+        channel.exchangeUnbind("shard1", "shards", "1");
+        assertThat(queues(69, "redrive dead"))
+                .contains("1 left: queue 'billing1' no longer has the key", "no other queue");
+        channel.exchangeBind("shard2", "shards", "1");
+        assertThat(queues(69, "redrive dead")).contains("several queues: billing2, mail2");
+        channel.queueDelete("mail2");
+        assertThat(queues(0, "redrive dead")).contains("1 to billing2");
+    }
+
+    @Test
+    void theRingOfAnotherSubscriberGetsNoCopy() throws Exception {
+        channel.exchangeDeclare("events", "fanout");
+        ring("others", "other");
+        channel.exchangeBind("others", "events", "");
+        declare("work", Map.of());
+        channel.queueBind("work", "events", "");
+        publish("events", "k", Map.of(), "1");
+        rejectAll("work");
+        channel.queueUnbind("work", "events", "");
+
+        assertThat(queues(69, "redrive dead")).contains("no ring on the route is known to have led to it");
+        assertThat(drain("other")).containsExactly("1");
+    }
+
+    @Test
+    void aRingThatHasTheOriginCountsWhenItsHistoryHasEnded() throws Exception {
+        channel.exchangeDeclare("entry", "fanout");
+        ring("busy", "a");
+        channel.exchangeBind("busy", "entry", "");
+        publish("entry", "k", Map.of(), "1");
+        rejectAll("a");
+        declare("b", Map.of());
+        for (int weight = 5_000; weight < 5_102; weight++) {
+            channel.queueBind("b", "busy", Integer.toString(weight));
+        }
+
+        assertThat(queues(0, "redrive dead")).contains("1 to b");
+    }
+
     private void publishCustomers(String exchange) throws Exception {
         for (int i = 0; i < 30; i++) {
             publish(exchange, "", Map.of("customer", "c" + i), "c" + i);

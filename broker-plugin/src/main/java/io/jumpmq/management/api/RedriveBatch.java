@@ -103,6 +103,9 @@ final class RedriveBatch {
         } else if (route == null) {
             leave("no x-death header names another queue");
             return;
+        } else if (route.obstacle() != null) {
+            leave(route.obstacle());
+            return;
         }
         QueueKey key = new QueueKey(route.queue(), route.key());
         await(key);
