@@ -125,7 +125,7 @@ public final class MessageQueue {
             this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage);
             this.ready = backlog;
         }
-        this.retries = new Retries(settings, ready, storage);
+        this.retries = new Retries(settings, ready, storage, consumers::resume);
         this.overdue = new OverdueDeliveries(ready, unacked, retries);
         this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, retries, storage, counters);
         this.window = new Deduplication(settings.deduplicationMillis(), storage, output, counters);
@@ -238,7 +238,8 @@ public final class MessageQueue {
         switch (how) {
             case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
             case REJECT -> deliveries.reject(settled, nowMillis);
-            case REQUEUE, RELEASE, NACK, RETURN -> deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
+            case REQUEUE, RELEASE, NACK, RETURN, ABANDON, SUSPECT, PRIME_SUSPECT ->
+                deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
             case DEFER -> settled.forEach(delivery -> deliveries.defer(delivery, nowMillis));
         }
     }
@@ -326,7 +327,7 @@ public final class MessageQueue {
     /** A channel closes: see {@code QueuePort.close}. Consumers that are not this queue's are ignored. */
     public void remove(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         boolean any = consumers.remove(leaving, true, nowMillis);
-        settle(Settlement.REQUEUE, unacknowledged, nowMillis);
+        settle(unacknowledged.size() == 1 ? Settlement.ABANDON : Settlement.SUSPECT, unacknowledged, nowMillis);
         if (any) {
             consumersLeft(nowMillis);
         }

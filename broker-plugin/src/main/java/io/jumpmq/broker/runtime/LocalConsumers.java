@@ -10,6 +10,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -77,7 +78,8 @@ final class LocalConsumers {
     }
 
     /** Null if it has left. */
-    @Nullable LocalConsumer get(long number) {
+    @Nullable
+    LocalConsumer get(long number) {
         return byNumber.get(number);
     }
 
@@ -106,7 +108,12 @@ final class LocalConsumers {
                 .filter(Objects::nonNull)
                 .map(LocalConsumer::consumer)
                 .toList();
-        core.remove(known, unsettled, loop.nowMillis());
+        if (exit == ConsumerExit.INTERRUPTED) {
+            core.remove(known, List.of(), loop.nowMillis());
+            core.settle(Settlement.RELEASE, unsettled, loop.nowMillis());
+        } else {
+            core.remove(known, unsettled, loop.nowMillis());
+        }
         deletion.consumersLeft(exit, then);
     }
 

@@ -32,9 +32,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /**
      * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
      * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds the later orders and
-     * {@link #RESUMPTION_REQUEST}.
+     * {@link #RESUMPTION_REQUEST}; version 5 adds the settlements for a worker's death.
      */
-    static final int PROTOCOL = 4;
+    static final int PROTOCOL = 5;
 
     // The first byte of an answer.
     static final int UNREACHABLE = 0;
@@ -94,7 +94,10 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Settlement.RELEASE,
             Settlement.DEFER,
             Settlement.NACK,
-            Settlement.RETURN));
+            Settlement.RETURN,
+            Settlement.ABANDON,
+            Settlement.SUSPECT,
+            Settlement.PRIME_SUSPECT));
 
     static final Numbers<PublishOutcome> PUBLISH_OUTCOMES = new Numbers<>(List.of(
             PublishOutcome.ACCEPTED,

@@ -322,9 +322,19 @@ final class OriginLane implements LaneHandler {
             return; // The final settlement frees the prefetch slot.
         }
         ByteBuf out = begin(Order.SETTLE, 0);
-        Numbers.SETTLEMENTS.write(out, peerVersion >= 4 ? how : how.withoutRetry());
+        Numbers.SETTLEMENTS.write(out, forPeer(how));
         writeDeliveries(out, queue, settled);
         outbox.end();
+    }
+
+    /** The nearest settlement that the leader's version knows. */
+    private Settlement forPeer(Settlement how) {
+        return switch (how) {
+            case ABANDON, SUSPECT, PRIME_SUSPECT -> peerVersion >= 5 ? how : Settlement.REQUEUE;
+            case NACK -> peerVersion >= 4 ? how : Settlement.REQUEUE;
+            case RETURN -> peerVersion >= 4 ? how : Settlement.RELEASE;
+            case ACK, REJECT, REQUEUE, RELEASE, DEFER -> how;
+        };
     }
 
     private void endRound() {

@@ -31,7 +31,8 @@ final class Parting {
     final List<Delivery> deliveries = new ArrayList<>();
 
     /** Its deliveries return too, by the leader's own record. */
-    @Nullable DeliveryHolder holder;
+    @Nullable
+    DeliveryHolder holder;
 
     Parting(LeaderPort leader) {
         this.leader = leader;
@@ -41,18 +42,16 @@ final class Parting {
         return consumers.isEmpty() && deliveries.isEmpty() && holder == null;
     }
 
-    /** Ends the subscriptions, and returns the deliveries without counting them: their consumers may yet claim and settle them. */
+    /**
+     * Returns the deliveries without counting them, because no consumer has failed. It ends the subscriptions only after
+     * that, so that the next active consumer gets the deliveries first.
+     */
     void release(Loop from) {
-        interrupt(from, Settlement.RELEASE);
-    }
-
-    /** Returns the deliveries before it ends the subscriptions, so that the next active consumer gets them first. */
-    void interrupt(Loop from, Settlement how) {
         consumers.values().forEach(consumer -> leader.suspend(from, consumer));
         if (holder != null) {
-            leader.settleAll(from, how, holder);
+            leader.settleAll(from, Settlement.RELEASE, holder);
         }
-        leader.settle(from, how, deliveries);
+        leader.settle(from, Settlement.RELEASE, deliveries);
         leader.close(from, List.copyOf(consumers.values()), List.of(), ConsumerExit.INTERRUPTED, closed -> {});
     }
 

@@ -10,7 +10,6 @@ import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
-import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.Lane;
 import io.jumpmq.cluster.link.LaneHandler;
@@ -170,7 +169,7 @@ final class QueueHost implements LaneHandler {
         deferred.clear();
         figures.close();
         publishes.close();
-        deliveries.takeBack().forEach(parting -> suspendOr(parting, () -> parting.interrupt(loop, Settlement.REQUEUE)));
+        deliveries.takeBack().forEach(parting -> suspendOr(parting, () -> parting.release(loop)));
         deliveries.resuming().stream()
                 .filter(outlivingLane::containsKey)
                 .forEach(leader -> origins.expect(origin, leader));

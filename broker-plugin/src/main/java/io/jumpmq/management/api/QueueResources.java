@@ -187,7 +187,7 @@ final class QueueResources {
             throw HttpError.badRequest("count must be from 1 to " + MAX_FETCHED + ", not " + count);
         }
         Settlement settlement = switch (fields.requiredText("ackmode")) {
-            case "ack_requeue_true", "reject_requeue_true" -> Settlement.NACK;
+            case "ack_requeue_true", "reject_requeue_true" -> Settlement.RELEASE;
             case "ack_requeue_false" -> Settlement.ACK;
             case "reject_requeue_false" -> Settlement.REJECT;
             default ->

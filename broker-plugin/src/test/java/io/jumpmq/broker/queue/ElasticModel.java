@@ -35,6 +35,7 @@ import java.util.stream.Stream;
  *   <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
  *   <li>A key is parked exactly while it is delayed or paused, and pauses outlast a leader.
  *   <li>A resent message is discarded, unless a crash has lost the first.
+ *   <li>A consumer gets nothing after a suspect until it settles that, and no message fails for another.
  * </ol>
  *
  * <p>With {@link Balance#LOAD}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member
@@ -47,6 +48,10 @@ final class ElasticModel {
         final long position;
         final long expiresAtMillis;
         boolean wasDelivered;
+
+        /** Whether its current delivery counts against no consumer any more. */
+        boolean isDeferred;
+
         int failures;
 
         Item(int key, long position, long expiresAtMillis) {
@@ -196,6 +201,7 @@ final class ElasticModel {
                 delivery);
         require(delivery.deliveryCount() == item.failures && !retries.mustDie(item), "wrong delivery count", delivery);
         item.wasDelivered = true;
+        retries.delivered(consumer, item, nowMillis);
         if (delivery.attempt() == 0) {
             acknowledged(item);
         } else {
@@ -205,11 +211,13 @@ final class ElasticModel {
 
     void hold(Unsettled added) {
         int bucket = bucketOf(added.item);
+        added.item.isDeferred = false;
         highestOut[bucket] = Math.max(isOpen(bucket, null, 0) ? -1 : highestOut[bucket], added.item.position);
         unsettled.add(added);
     }
 
     void settled(Unsettled one, Settlement how, long nowMillis) {
+        boolean isGuilty = !one.holdsBucketOnly() && retries.endTrial(one, how, nowMillis);
         if (how == Settlement.DEFER) {
             return;
         }
@@ -220,7 +228,9 @@ final class ElasticModel {
             acknowledged(one.item);
         } else {
             addReady(one.item); // A rejected one leaves again as a dead letter.
-            if (how != Settlement.REJECT) {
+            if (how.isDeathOfWorker()) {
+                retries.returned(one.item, isGuilty ? Settlement.REQUEUE : Settlement.RELEASE, nowMillis);
+            } else if (how != Settlement.REJECT) {
                 retries.returned(one.item, how, nowMillis);
             }
         }
@@ -299,8 +309,15 @@ final class ElasticModel {
     }
 
     /** Checks that no consumer waits for nothing. */
-    void checkBusy(Assignment assignment, long knownParked) {
+    void checkBusy(Assignment assignment, long knownParked, long nowMillis) {
         Map<String, QueueConsumer> active = activeConsumers();
+        for (QueueConsumer consumer : consumers) {
+            boolean mayWait = retries.isAlone(consumer, nowMillis) || retries.hasRetrial(nowMillis);
+            boolean isFull = consumer.wantsCredit
+                    || consumer.windowBytes <= 0
+                    || (consumer.prefetch > 0 && consumer.unacknowledged >= consumer.prefetch);
+            require(consumer.hasRoom() || isFull || mayWait, "11: held back for nothing", consumer);
+        }
         for (int bucket = 0; bucket < settings.buckets(); bucket++) {
             long oldest = oldest(bucket);
             for (QueueConsumer consumer : active.values()) {

@@ -169,7 +169,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         } else if (choice < 91) {
             get();
         } else if (choice < 96) {
-            passTime(random.nextInt(200));
+            passTime(random.nextInt(percent(5) ? 10_000 : 200));
         } else if (choice < 98) {
             changeMemory();
         } else if (choice < 99) {
@@ -187,6 +187,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
         model.delivered(consumer, delivery, now);
         receivers.put(delivery.bucket(), consumer);
+        counts.add("suspects delivered alone", model.retries.isAlone(consumer, now) ? 1 : 0);
+        counts.add("deliveries during a retrial", model.retries.hasRetrial(now) ? 1 : 0);
         counts.add("deliveries by " + model.settings.balance().text());
     }
 
@@ -267,7 +269,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.checkParked(queue.keys().figures(), now);
         require(queue.nextDeadline() > now, "a deadline has passed", queue.nextDeadline());
         if (log.answers.isEmpty() && hasMemory) {
-            model.checkBusy(assignment, queue.keys().figures().parkedMessages());
+            model.checkBusy(assignment, queue.keys().figures().parkedMessages(), now);
             require(queue.ready() <= maxLength, "over the length limit", queue.ready());
         }
         if (!assignment.equals(before)) {
@@ -520,7 +522,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             queue.remove(consumer, now);
         } else {
             List<Unsettled> returned = heldBy(one -> one.consumer() == consumer && percent(90));
-            queue.remove(List.of(consumer), settleInModel(Settlement.REQUEUE, returned), now);
+            queue.remove(
+                    List.of(consumer),
+                    settleInModel(returned.size() == 1 ? Settlement.ABANDON : Settlement.SUSPECT, returned),
+                    now);
         }
         counts.add(MEMBERSHIP);
         afterCall(consumer.tag() + " left");

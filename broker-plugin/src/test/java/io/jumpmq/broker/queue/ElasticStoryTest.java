@@ -30,6 +30,8 @@ class ElasticStoryTest {
                     "moves by load",
                     "deliveries by free",
                     "due retries",
+                    "suspects delivered alone",
+                    "deliveries during a retrial",
                     "RETRY DONE",
                     "RESUME DONE",
                     "SKIP DONE",

@@ -164,7 +164,7 @@ class ParkedKeysTest {
         test.pass(4);
         assertThat(test.queue.keys().stuck(0, 9, test.now).oldestFirst())
                 .usingRecursiveFieldByFieldElementComparator()
-                .containsExactly(new StuckKey(BAD, StuckKey.State.RETRYING, 0, 4, 1, 6, null, 1_000, 1_000));
+                .containsExactly(new StuckKey(BAD, StuckKey.State.RETRYING, 0, 4, 1, true, 6, null, 1_000, 1_000));
 
         for (int i = 0; i < 1_000; i++) {
             test.pass(10);

@@ -1,6 +1,8 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.queue.ElasticModel.Item;
+import io.jumpmq.broker.queue.ElasticModel.Unsettled;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.RetrySettings;
@@ -12,9 +14,17 @@ import java.util.Set;
 /** The part of {@link ElasticModel} that knows which keys are parked, and until when. Its delays are linear. */
 final class RetryModel {
     private static final long AT_LIMIT = Long.MAX_VALUE;
+    private static final long[] ALONE_MILLIS = {5_000, 30_000, 300_000};
 
     private record Wait(Item item, long dueMillis) {}
 
+    /** A consumer's delivery of a suspect. It is alone until that time. */
+    private record Trial(Item item, long untilMillis) {}
+
+    /** The suspects, with their rounds. */
+    private final Map<Item, Integer> suspects = new HashMap<>();
+
+    private final Map<QueueConsumer, Trial> trials = new HashMap<>();
     private final RetrySettings settings;
     private final int deliveryLimit;
     private final Map<Integer, Wait> waits = new HashMap<>();
@@ -35,6 +45,49 @@ final class RetryModel {
 
     boolean mustDie(Item item) {
         return item.failures > deliveryLimit && !settings.pausesAtLimit();
+    }
+
+    /** Whether a consumer must wait for a suspect that it has. */
+    boolean isAlone(QueueConsumer consumer, long nowMillis) {
+        return trials.containsKey(consumer) && trials.get(consumer).untilMillis > nowMillis;
+    }
+
+    /** Whether a suspect beyond the first round is out, so that others of its kind wait. */
+    boolean hasRetrial(long nowMillis) {
+        return trials.values().stream()
+                .anyMatch(trial -> trial.untilMillis > nowMillis && suspects.get(trial.item) > 0);
+    }
+
+    void delivered(QueueConsumer consumer, Item item, long nowMillis) {
+        ElasticModel.require(!isAlone(consumer, nowMillis), "11: a suspect is not alone", item.position);
+        Integer round = suspects.get(item);
+        if (round != null && !consumer.noAck() && !trials.containsKey(consumer)) {
+            ElasticModel.require(round == 0 || !hasRetrial(nowMillis), "11: a second retrial", item.position);
+            trials.put(consumer, new Trial(item, nowMillis + ALONE_MILLIS[round]));
+        }
+    }
+
+    /** Ends a delivery's trial, and returns whether the message has failed by the death of its worker. */
+    boolean endTrial(Unsettled one, Settlement how, long nowMillis) {
+        Item item = one.item();
+        Trial trial = trials.get(one.consumer());
+        boolean wasTried = trial != null && trial.item == item && trials.remove(one.consumer(), trial);
+        if (!how.isDeathOfWorker()) {
+            if (how == Settlement.DEFER) {
+                item.isDeferred = true;
+            } else if (how != Settlement.RELEASE) {
+                suspects.remove(item);
+            }
+            return false;
+        }
+        Integer round = suspects.putIfAbsent(item, 0);
+        boolean wasFetched = round != null && (one.consumer() == null || item.isDeferred);
+        if (how == Settlement.ABANDON || !(wasTried || wasFetched)) {
+            return how == Settlement.ABANDON;
+        }
+        boolean isConclusive = round >= (wasFetched || trial.untilMillis > nowMillis ? 1 : 2);
+        suspects.put(item, isConclusive ? round : round + 1);
+        return isConclusive && how == Settlement.PRIME_SUSPECT;
     }
 
     void returned(Item item, Settlement how, long nowMillis) {
@@ -66,6 +119,8 @@ final class RetryModel {
     /** A new leader knows only the pauses. */
     void restart() {
         release(AT_LIMIT - 1);
+        suspects.clear();
+        trials.clear();
     }
 
     Outcome retry(int key) {

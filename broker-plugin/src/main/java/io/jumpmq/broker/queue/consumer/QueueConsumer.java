@@ -46,9 +46,11 @@ public final class QueueConsumer {
     // Its place among those that are served in turn: see RoundRobin.
     public RoundRobin.@Nullable Rank rank;
 
-    @Nullable QueueConsumer previous;
+    @Nullable
+    QueueConsumer previous;
 
-    @Nullable QueueConsumer next;
+    @Nullable
+    QueueConsumer next;
 
     boolean inRotation;
 
@@ -56,6 +58,8 @@ public final class QueueConsumer {
     public @Nullable Member member;
 
     public boolean standsBy;
+
+    private boolean isHeldBack;
 
     /** A consumer that no queue knows yet. */
     public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
@@ -134,9 +138,14 @@ public final class QueueConsumer {
         wantsCredit = false;
     }
 
+    /** A consumer that is held back gets nothing, so that a suspect is delivered alone. On the queue's loop. */
+    public void setHeldBack(boolean heldBack) {
+        isHeldBack = heldBack;
+    }
+
     /** Whether it has room for a message; if it has to ask for credit, then its turn is the time to ask. */
     public boolean hasRoom() {
-        return windowBytes > 0 && !wantsCredit && (noAck || prefetch == 0 || unacknowledged < prefetch);
+        return windowBytes > 0 && !wantsCredit && !isHeldBack && (noAck || prefetch == 0 || unacknowledged < prefetch);
     }
 
     /** Whether it takes a message now that its turn has come. If it only lacks credit, it asks for some. */

@@ -55,6 +55,11 @@ public final class Deliveries implements Claimable {
         feed.deliver(this, nowMillis);
     }
 
+    /** Whether a consumer may get this ready message now. If so, it must get it; if not, it has no room any more. */
+    public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+        return retries.suspects().admit(consumer, entry, nowMillis);
+    }
+
     /** Delivers a message that is not in the backlog. */
     public void deliver(QueueConsumer consumer, QueueEntry entry) {
         consumer.delivered++;
@@ -128,6 +133,7 @@ public final class Deliveries implements Claimable {
         if (consumer != null) {
             consumer.unacknowledged--;
             entry.consumer = null;
+            retries.suspects().endTrial(entry);
         }
         consumers.resume(consumer);
     }

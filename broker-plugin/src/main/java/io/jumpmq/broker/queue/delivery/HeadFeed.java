@@ -109,9 +109,10 @@ public final class HeadFeed implements Feed {
             QueueConsumer consumer = consumers.next(next);
             if (consumer == null) {
                 break;
+            } else if (deliveries.admit(consumer, next, nowMillis)) {
+                deliveries.deliver(consumer, ready.take());
+                hasDelivered = true;
             }
-            deliveries.deliver(consumer, ready.take());
-            hasDelivered = true;
         }
         readAhead(hasDelivered);
         consumers.endDrains(this);

@@ -167,7 +167,8 @@ public final class ElasticFeed implements Feed {
                     .front();
             if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
-            } else if (consumer.takesTurn()) {
+            } else if (consumer.takesTurn()
+                    && deliveries.admit(consumer, Objects.requireNonNull(line.head()), nowMillis)) {
                 deliveries.deliver(consumer, ready.take(line));
                 hasDelivered = true;
             }

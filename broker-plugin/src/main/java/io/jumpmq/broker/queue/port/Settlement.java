@@ -1,25 +1,43 @@
 package io.jumpmq.broker.queue.port;
 
-/** What becomes of a message that was delivered. */
+import io.jumpmq.broker.queue.settings.RetrySettings;
+
+/**
+ * What becomes of a message that was delivered. If it returns to its queue, this says why, and the queue decides from
+ * that whether it is delayed and whether it counts towards the delivery limit.
+ */
 public enum Settlement {
     /** It is done with. */
     ACK,
     /** It is dead-lettered, or dropped. */
     REJECT,
-    /** It has failed. It returns to its place, and is delivered again. */
+    /** Its consumer reports that it has failed. It returns to its place, and is delivered again. */
     REQUEUE,
-    /** The broker takes it back: as {@link #REQUEUE}, but it is never delayed and counts towards no limit. */
+    /**
+     * It returns for a reason that has nothing to do with it, such as an operator's look, a shutdown or a failover. It
+     * is marked as redelivered, but is not delayed, and none of its counts rises.
+     */
     RELEASE,
     /** Its consumer has finished with it and may receive another. The queue keeps it until one of the others follows. */
     DEFER,
-    /** As {@link #RETURN} in a queue with delayed retry, and as {@link #REQUEUE} in any other. */
+    /** Its consumer gives it back without saying whether it has failed, or has let it time out. */
     NACK,
-    /** Its consumer gives it back without a failure: as {@link #RELEASE}, but it may be delayed. */
-    RETURN;
+    /** Its consumer gives it back and says that it has not failed. It may be delayed. */
+    RETURN,
+    /** Its worker died and had no other delivery, so it has failed. */
+    ABANDON,
+    /** Its worker died with several deliveries, of which any may be the cause. */
+    SUSPECT,
+    /** As {@link #SUSPECT}, for the one of those deliveries that is the most likely cause. */
+    PRIME_SUSPECT;
 
-    /** What it means to a queue without delayed retry, and to a node that has none. */
-    public Settlement withoutRetry() {
-        return this == NACK ? REQUEUE : this == RETURN ? RELEASE : this;
+    /** Whether a message that returns in this way has failed. A queue may first try a suspect alone. */
+    public boolean isFailure(RetrySettings retry) {
+        return this == NACK ? retry.countsNacks() : this == REQUEUE || isDeathOfWorker();
+    }
+
+    public boolean isDeathOfWorker() {
+        return this == ABANDON || this == SUSPECT || this == PRIME_SUSPECT;
     }
 
     /** Whether the message leaves its queue. */

@@ -24,6 +24,9 @@ public final class KeyState {
     int deliveryCount;
     int delays;
 
+    /** Whether its last return was no failure. */
+    boolean isUncounted;
+
     KeyState(long id, byte[] key, long sinceMillis) {
         this.id = id;
         this.key = shortened(key);
@@ -73,6 +76,7 @@ public final class KeyState {
                 position,
                 Math.max(0, nowMillis - sinceMillis),
                 acquiredCount,
+                isUncounted,
                 isScheduled() && !isPaused() ? Math.max(0, dueMillis - nowMillis) : -1,
                 holder,
                 waiting,

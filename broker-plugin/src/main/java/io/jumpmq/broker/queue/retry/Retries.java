@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
@@ -16,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,7 @@ public final class Retries {
     private final Backlog ready;
     private final QueueStorage storage;
     private final PauseRecords pauses;
+    private final Suspects suspects;
 
     /** By id, the oldest first. */
     private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
@@ -45,7 +48,9 @@ public final class Retries {
     private long oldestSinceMillis = QueueEntry.NEVER;
     private long nextDueMillis = QueueEntry.NEVER;
 
-    public Retries(QueueSettings settings, Backlog ready, QueueStorage storage) {
+    /** @param resume is told of each consumer that may take messages again */
+    public Retries(QueueSettings settings, Backlog ready, QueueStorage storage, Consumer<QueueConsumer> resume) {
+        this.suspects = new Suspects(resume);
         this.settings = settings;
         this.ready = ready;
         this.storage = storage;
@@ -66,65 +71,91 @@ public final class Retries {
     /**
      * Counts a delivery that has come back, and restores its message. Returns false instead if the message must die.
      *
-     * @param wasFetched whether it went to a get, which is also how operators look at messages
+     * @param wasFetched whether it went to a get, which is also how tools look at messages
      */
     public boolean restore(QueueEntry entry, Settlement how, boolean wasFetched, long deliveryLimit, long nowMillis) {
+        if (how == Settlement.RELEASE) {
+            entry.markPossiblyAcquired();
+            suspects.released(entry);
+            restoreBlameless(entry);
+            return true;
+        }
         RetrySettings retry = settings.retry();
-        boolean failed = (retry.isEnabled() ? how : how.withoutRetry()) == Settlement.REQUEUE;
         boolean repeats = entry.redelivered() && !wasFetched;
         entry.acquiredCount = Math.max(0, entry.acquiredCount) + 1;
+        if (!how.isDeathOfWorker() || !triesSuspects(deliveryLimit)) {
+            suspects.forget(entry);
+        } else if (!suspects.accuse(entry, how, wasFetched)) {
+            restoreBlameless(entry);
+            return true;
+        }
+        boolean failed = how.isFailure(retry);
         entry.deliveryCount += failed ? 1 : 0;
-        boolean isOverLimit = entry.deliveryCount > deliveryLimit;
+        boolean isOverLimit = failed && entry.deliveryCount > deliveryLimit;
         if (isOverLimit && !retry.pausesAtLimit()) {
             return false;
         }
         storage.requeued(entry, failed && settings.countsDeliveries());
-        if (how == Settlement.RELEASE) {
-            ready.restore(entry);
-        } else if (retry.delays(failed) || (isOverLimit && failed)) {
-            delay(entry, isOverLimit && failed, nowMillis);
+        if (retry.delays(failed) || isOverLimit) {
+            delay(entry, failed, isOverLimit, nowMillis);
             ready.restoreParked(entry);
         } else {
             if (repeats) {
-                noteRedelivery(entry, nowMillis);
+                noteRedelivery(entry, failed, nowMillis);
             }
             ready.restoreBehind(entry);
         }
         return true;
     }
 
+    /** Delivering suspects alone costs throughput, which is wasted unless a failure has consequences. */
+    private boolean triesSuspects(long deliveryLimit) {
+        return settings.isolatesFailures() && (settings.retry().isEnabled() || deliveryLimit < Integer.MAX_VALUE);
+    }
+
+    private void restoreBlameless(QueueEntry entry) {
+        storage.requeued(entry, false);
+        ready.restore(entry);
+    }
+
+    public Suspects suspects() {
+        return suspects;
+    }
+
     /** A key that waits for an earlier message keeps its delay. No delay lasts beyond the message's expiry. */
-    private void delay(QueueEntry entry, boolean isAtLimit, long nowMillis) {
+    private void delay(QueueEntry entry, boolean failed, boolean isAtLimit, long nowMillis) {
         KeyState state = stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
         if (!state.isDelayed() || entry.position() <= state.position) {
-            follow(state, entry);
+            follow(state, entry, failed);
             long dueMillis = nowMillis + settings.retry().delayMillis(entry.deliveryCount, state.delays++);
             setDue(state, isAtLimit ? KeyState.AT_LIMIT : Math.min(dueMillis, entry.expiresAtMillis()));
         }
     }
 
     /** Lists a message that comes back again and again, for operators. */
-    private void noteRedelivery(QueueEntry entry, long nowMillis) {
+    private void noteRedelivery(QueueEntry entry, boolean failed, long nowMillis) {
         long id = idOf(entry);
         if (stuck.size() < KeyOperations.MAX_PARKED_KEYS || stuck.containsKey(id)) {
             KeyState state = stateOf(id, ready.keyOf(entry.message()), nowMillis);
             if (state.position == KeyState.NO_MESSAGE || (!state.isDelayed() && entry.position() <= state.position)) {
-                follow(state, entry);
+                follow(state, entry, failed);
             }
         }
     }
 
-    private static void follow(KeyState state, QueueEntry entry) {
+    private static void follow(KeyState state, QueueEntry entry, boolean failed) {
         if (state.position != entry.position()) {
             state.position = entry.position();
             state.delays = 0;
         }
         state.acquiredCount = entry.acquiredCount;
         state.deliveryCount = entry.deliveryCount;
+        state.isUncounted = !failed;
     }
 
     /** A message leaves the backlog for a consumer: gives it the counts that it had before it was paged out. */
     public void recall(QueueEntry entry) {
+        suspects.recall(entry);
         KeyState state = failureOf(entry);
         if (state != null) {
             entry.acquiredCount = Math.max(entry.acquiredCount, state.acquiredCount);
@@ -134,6 +165,7 @@ public final class Retries {
 
     /** A message has left the queue, so its key need not wait for it. */
     public void forget(QueueEntry entry) {
+        suspects.forget(entry);
         KeyState state = failureOf(entry);
         if (state != null) {
             forgetMessage(state);
@@ -142,6 +174,7 @@ public final class Retries {
 
     /** The same for all messages at certain positions. */
     public void forget(LongPredicate hasLeft) {
+        suspects.forget(hasLeft);
         stuck.values().stream()
                 .filter(state -> hasLeft.test(state.position))
                 .toList()
@@ -151,6 +184,7 @@ public final class Retries {
     private void forgetMessage(KeyState state) {
         state.position = KeyState.NO_MESSAGE;
         state.acquiredCount = 0;
+        state.isUncounted = false;
         setDue(state, KeyState.NOT_DELAYED);
     }
 
@@ -166,11 +200,12 @@ public final class Retries {
     // Time.
 
     public long nextDueMillis() {
-        return nextDueMillis;
+        return Math.min(nextDueMillis, suspects.nextTimeoutMillis());
     }
 
-    /** Ends the delays that are due. */
+    /** Ends the delays and the suspects' trials that are due. */
     public void release(long nowMillis) {
+        suspects.timeOut(nowMillis);
         while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
             setDue(scheduled.first(), KeyState.NOT_DELAYED);
         }
@@ -287,6 +322,7 @@ public final class Retries {
 
     /** The queue was deleted or abandoned. */
     public void close() {
+        suspects.close();
         stuck.clear();
         scheduled.clear();
         footprint = 0;
@@ -301,7 +337,7 @@ public final class Retries {
     }
 
     public long footprint() {
-        return footprint;
+        return footprint + suspects.footprint();
     }
 
     /** Any thread; the values may be a moment old. */

@@ -99,6 +99,14 @@ public record QueueSettings(
         return quorum || retry.isEnabled() || (elastic != null && deliveryLimit.isPresent());
     }
 
+    /**
+     * Whether only a message's own failure counts against it. Other queues count as RabbitMQ's do: every delivery of a
+     * channel that its client closes or loses has failed.
+     */
+    public boolean isolatesFailures() {
+        return elastic != null || retry.isEnabled();
+    }
+
     /** Whether they differ in nothing that is fixed when a queue is declared. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable

@@ -22,6 +22,11 @@ public record RetrySettings(Type type, long minMillis, long maxMillis, double mu
         return type != Type.DISABLED && minMillis > 0;
     }
 
+    /** Whether a nack with requeue is a failure, which lengthens the delay and counts towards the delivery limit. */
+    public boolean countsNacks() {
+        return !isEnabled();
+    }
+
     /** Whether a message that has failed, or else was only returned, is delayed. */
     public boolean delays(boolean failed) {
         return isEnabled() && type != (failed ? Type.RETURNED : Type.FAILED);

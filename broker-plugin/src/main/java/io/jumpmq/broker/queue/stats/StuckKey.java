@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param position of the message that fails or is unacknowledged; -1 for a paused key without one
  * @param ageMillis for how long it has been stuck. Unless it is paused, a new leader starts at 0
  * @param attempts how many deliveries of that message have come back
+ * @param isUncounted whether the last of these was no failure, and so did not count towards the delivery limit
  * @param nextAttemptInMillis -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
  * @param waiting the key's ready messages behind that one. Paged-out ones count once the queue has read their keys
@@ -21,11 +22,26 @@ public record StuckKey(
         long position,
         long ageMillis,
         int attempts,
+        boolean isUncounted,
         long nextAttemptInMillis,
         @Nullable String holder,
         int waiting,
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
+
+    /** A key without an uncounted return. */
+    public StuckKey(
+            byte[] key,
+            State state,
+            long position,
+            long ageMillis,
+            int attempts,
+            long nextAttemptInMillis,
+            @Nullable String holder,
+            int waiting,
+            int waitingAtMost) {
+        this(key, state, position, ageMillis, attempts, false, nextAttemptInMillis, holder, waiting, waitingAtMost);
+    }
 
     /** Why a key is stuck. */
     public enum State {

@@ -1,0 +1,204 @@
+package io.jumpmq.broker.queue.retry;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Settlement;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the message that kills workers. Each delivery of a worker that dies is a suspect, and is next delivered alone:
+ * its consumer gets nothing more until it has settled that one. A worker that now dies has only one delivery.
+ *
+ * <p>A worker may have other consumers, too. So the suspects that were alone in a second death go into a further round,
+ * in which the whole queue has only one of them out at a time.
+ *
+ * <p>A consumer that acknowledges in batches would never settle a single message, so its wait has a timeout. That grows
+ * with each round, for messages that take long to kill their worker.
+ */
+public final class Suspects {
+    /** The timeout of each round. */
+    private static final long[] ALONE_MILLIS = {5_000, 30_000, 300_000};
+
+    private static final int LAST_ROUND = ALONE_MILLIS.length - 1;
+    private static final int SUSPECT_BYTES = 104;
+
+    /** How a suspect was delivered since it last returned. */
+    private enum Trial {
+        NONE,
+        ALONE,
+        TIMED_OUT
+    }
+
+    private static final class Suspect {
+        final long position;
+        int round;
+
+        /** Kept here because paging the message out loses it. */
+        int acquiredCount;
+
+        Trial trial = Trial.NONE;
+        long timeoutAtMillis;
+
+        /** Null unless it is out for a trial. */
+        @Nullable
+        QueueConsumer consumer;
+
+        Suspect(long position) {
+            this.position = position;
+        }
+    }
+
+    private final Consumer<QueueConsumer> resume;
+    private final Map<Long, Suspect> byPosition = new HashMap<>();
+
+    /** The unsettled trials. One that has timed out stays, so that its consumer can fill a batch before the next. */
+    private final Map<QueueConsumer, Suspect> trials = new HashMap<>();
+
+    /** Those that have not timed out. Their consumers are held back. */
+    private final TreeSet<Suspect> running =
+            new TreeSet<>(Comparator.<Suspect>comparingLong(suspect -> suspect.timeoutAtMillis)
+                    .thenComparingLong(suspect -> suspect.position));
+
+    /** The only running trial beyond the first round. */
+    private @Nullable Suspect retrial;
+
+    /** The consumers that are held back until the {@link #retrial} ends, because they would start another. */
+    private final List<QueueConsumer> awaitingRetrial = new ArrayList<>();
+
+    /** @param resume is told of each consumer that is no longer held back */
+    Suspects(Consumer<QueueConsumer> resume) {
+        this.resume = resume;
+    }
+
+    /** Returns whether a consumer may get its next message now. If so, it must get it; if not, it is held back. */
+    public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+        Suspect suspect = find(entry);
+        if (suspect == null || consumer.noAck() || trials.containsKey(consumer)) {
+            return true;
+        }
+        consumer.setHeldBack(true);
+        if (suspect.round > 0) {
+            if (retrial != null) {
+                awaitingRetrial.add(consumer);
+                return false;
+            }
+            retrial = suspect;
+        }
+        suspect.trial = Trial.ALONE;
+        suspect.consumer = consumer;
+        suspect.timeoutAtMillis = nowMillis + ALONE_MILLIS[suspect.round];
+        trials.put(consumer, suspect);
+        running.add(suspect);
+        return true;
+    }
+
+    /** A consumer has finished with a delivery, in whatever way. */
+    public void endTrial(QueueEntry entry) {
+        Suspect suspect = find(entry);
+        if (suspect != null && suspect.consumer != null) {
+            stop(suspect);
+            trials.remove(suspect.consumer);
+            suspect.consumer = null;
+        }
+    }
+
+    private void stop(Suspect suspect) {
+        if (running.remove(suspect)) {
+            letGo(Objects.requireNonNull(suspect.consumer));
+        }
+        if (retrial == suspect) {
+            retrial = null;
+            awaitingRetrial.forEach(this::letGo);
+            awaitingRetrial.clear();
+        }
+    }
+
+    private void letGo(QueueConsumer consumer) {
+        consumer.setHeldBack(false);
+        resume.accept(consumer);
+    }
+
+    /**
+     * Notes that a message's worker has died, and returns whether the message counts as the cause.
+     *
+     * @param wasFetched whether it went to a get, whose client decides for itself how many messages it holds
+     */
+    boolean accuse(QueueEntry entry, Settlement how, boolean wasFetched) {
+        boolean wasSuspect = find(entry) != null;
+        Suspect suspect = byPosition.computeIfAbsent(entry.position(), Suspect::new);
+        Trial trial = wasFetched && wasSuspect ? Trial.ALONE : suspect.trial;
+        suspect.trial = Trial.NONE;
+        suspect.acquiredCount = entry.acquiredCount;
+        if (how == Settlement.ABANDON) {
+            return true;
+        } else if (trial == Trial.NONE) {
+            return false;
+        } else if (suspect.round < (trial == Trial.ALONE ? 1 : LAST_ROUND)) {
+            suspect.round++;
+            return false;
+        }
+        return how == Settlement.PRIME_SUSPECT;
+    }
+
+    /** The broker has taken a message back, so its trial has shown nothing. */
+    void released(QueueEntry entry) {
+        Suspect suspect = find(entry);
+        if (suspect != null) {
+            suspect.trial = Trial.NONE;
+        }
+    }
+
+    void recall(QueueEntry entry) {
+        Suspect suspect = find(entry);
+        if (suspect != null) {
+            entry.acquiredCount = Math.max(entry.acquiredCount, suspect.acquiredCount);
+        }
+    }
+
+    /** A message has left the queue, or a consumer has survived it. */
+    void forget(QueueEntry entry) {
+        Suspect suspect = byPosition.isEmpty() ? null : byPosition.remove(entry.position());
+        assert suspect == null || suspect.consumer == null : "a trial outlasts its suspect";
+    }
+
+    void forget(LongPredicate hasLeft) {
+        byPosition.values().removeIf(suspect -> suspect.consumer == null && hasLeft.test(suspect.position));
+    }
+
+    private @Nullable Suspect find(QueueEntry entry) {
+        return byPosition.isEmpty() ? null : byPosition.get(entry.position());
+    }
+
+    long nextTimeoutMillis() {
+        return running.isEmpty() ? QueueEntry.NEVER : running.first().timeoutAtMillis;
+    }
+
+    void timeOut(long nowMillis) {
+        while (!running.isEmpty() && running.first().timeoutAtMillis <= nowMillis) {
+            running.first().trial = Trial.TIMED_OUT;
+            stop(running.first());
+        }
+    }
+
+    /** Any thread. */
+    long footprint() {
+        return (long) byPosition.size() * SUSPECT_BYTES;
+    }
+
+    void close() {
+        byPosition.clear();
+        trials.clear();
+        running.clear();
+        retrial = null;
+        awaitingRetrial.clear();
+    }
+}
