@@ -74,7 +74,7 @@ class DelayedRetryTest {
         for (int attempt = 0; attempt < 5; attempt++) {
             assertThat(test.channel.deliveries)
                     .extracting(Delivery::acquiredCount)
-                    .containsExactly(how == Settlement.RELEASE ? Delivery.POSSIBLY_ACQUIRED : attempt);
+                    .containsExactly(how == Settlement.RELEASE && attempt > 0 ? Delivery.POSSIBLY_ACQUIRED : attempt);
             test.queue.settle(how, test.channel.taken(), test.now);
             test.queue.pageOut(0);
             long delay = test.queue.ready() == 0 ? 0 : test.queue.nextDeadline() - test.now;
