@@ -8,6 +8,7 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +119,7 @@ class BacklogTest {
     }
 
     @Test
-    void consumersThatNeverAcknowledgeDoNotGetMoreThanMemoryHolds() {
+    void consumersThatNeverAcknowledgeKeepNoBodiesInMemory() {
         declare(home, "q", Map.of());
         publish(MESSAGES);
 
@@ -127,13 +128,20 @@ class BacklogTest {
         }
         cluster.run(5_000);
 
-        assertThat(figures(home, "q").unacknowledged()).isBetween(1, MESSAGES / 4);
+        assertThat(figures(home, "q").unacknowledged()).isEqualTo(MESSAGES);
+        assertThat(figures(home, "q").heldBytes()).isLessThan(MESSAGES / 10L * BODY.length());
+        assertThat(memory(home).isSpent()).isFalse();
     }
 
     @Test
-    void fetchingWithoutAcknowledgingFailsWhenMemoryIsUsedUp() {
+    void fetchingWithoutAcknowledgingFailsWhenHeadersHaveUsedUpTheMemory() {
         declare(home, "q", Map.of());
-        publish(MESSAGES);
+        FieldTable headers = FieldTable.of(Map.of("large", BODY));
+        publish(
+                MESSAGES,
+                new MessageProperties(
+                        null, null, headers, 2, null, null, null, null, null, null, null, null, null, null),
+                "");
         SimulatedClient client = connect(home);
 
         for (int i = 0; i < MESSAGES; i++) {
@@ -253,10 +261,14 @@ class BacklogTest {
     }
 
     private void publish(int count) {
+        publish(count, SimulatedClient.PERSISTENT, BODY);
+    }
+
+    private void publish(int count, MessageProperties properties, String body) {
         heard.clear();
         SimulatedClient publisher = connect(home);
         for (int i = 0; i < count; i++) {
-            publisher.publish(CHANNEL, "", "q", SimulatedClient.PERSISTENT, BODY);
+            publisher.publish(CHANNEL, "", "q", properties, body);
         }
         cluster.await("all confirms", PATIENCE_MILLIS, () -> {
             publisher.listen();

@@ -9,7 +9,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The memory that messages may take, in queues and in {@linkplain ConnectionMemory connections}. Queues report what they hold in steps,
  * so that a message costs no shared counter. There are three levels: above the first, queues page out. Above the limit, publishers wait
- * until a tenth of it is free again. Above that lies a reserve for consumers, from which loads {@linkplain #reserve reserve} their bytes.
+ * until a tenth of it is free again. Above that lies a reserve for consumers.
+ *
+ * <p>Unsettled deliveries and loads take the reserve, and count against the limit only beyond it. From a third of the reserve on,
+ * deliveries {@linkplain #isShortForDeliveries release their bodies}. They {@linkplain #reserve stop} well before the limit, so
+ * consumers never block publishers.
  */
 public final class MemoryBudget {
     /** What a queue keeps at hand when memory gets short. */
@@ -21,20 +25,30 @@ public final class MemoryBudget {
     /** However few loops there are, queues may keep this fraction of the limit in memory. */
     private static final int RESIDENT_DIVISOR = 32;
 
-    /** A queue that has less than this outstanding can always load, so that other queues' consumers cannot starve its own. */
+    /** A queue that has less than this outstanding may take more of the limit, so that other queues' consumers cannot starve its own. */
     private static final long ALLOWANCE_BYTES = 1 << 20;
+
+    /** A queue that has less than this outstanding can always load. */
+    private static final long GUARANTEED_BYTES = 64 << 10;
 
     /** The loads that wait, with the free bytes that each needs. Guarded by itself. */
     private final Map<Runnable, Long> waiters = new LinkedHashMap<>();
 
     private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
+    private final long reserveBytes;
     private final int loops;
     private final Runnable onSpent;
     private final Signal alarmChanges = new Signal();
     private final ConnectionMemory connections;
     private final IdMemory ids = new IdMemory();
-    private final AtomicLong heldBytes = new AtomicLong();
+    private final Signal deliveryShortages = new Signal();
+
+    // Unsettled deliveries and loads, and everything else.
+    private final AtomicLong deliveryBytes = new AtomicLong();
+    private final AtomicLong otherBytes = new AtomicLong();
+
+    private volatile boolean isShortForDeliveries;
     private volatile boolean spent;
     private volatile long keepBytes;
 
@@ -51,6 +65,7 @@ public final class MemoryBudget {
      */
     public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
         requireNotNegative(limitBytes);
+        this.reserveBytes = Math.min(connectionBytes, Long.MAX_VALUE / 8) / 2 * 3;
         this.loops = loops;
         this.limitBytes = limitBytes;
         this.spent = limitBytes == 0;
@@ -91,7 +106,7 @@ public final class MemoryBudget {
 
     /** Notes that a queue, or a connection, holds so much more, or less if it is negative. Any thread. */
     public void add(long bytes) {
-        long held = heldBytes.addAndGet(bytes);
+        long held = otherBytes.addAndGet(bytes) + Math.max(0, deliveryBytes.get() - reserveBytes);
         boolean before = spent;
         long limit = limitBytes;
         boolean now = held > limit || limit == 0 || (before && held >= limit - limit / 10);
@@ -107,27 +122,60 @@ public final class MemoryBudget {
             alarmChanges.fire();
             add(0); // Another thread may have added meanwhile, and seen nothing to change.
         }
-        if (smallestNeed <= freeBytes(held)) {
+        if (smallestNeed != Long.MAX_VALUE && smallestNeed <= freeBytes()) {
             wake();
         }
     }
 
+    /** As {@link #add(long)}, for a queue whose unsettled deliveries and loads have changed too. */
+    public void add(long bytes, long forDeliveries) {
+        otherBytes.addAndGet(Math.min(0, bytes)); // Messages that move between the two must not count twice.
+        long delivered = deliveryBytes.addAndGet(forDeliveries);
+        boolean wasShort = isShortForDeliveries;
+        boolean isShort = delivered > reserveBytes / (wasShort ? 6 : 3);
+        if (isShort != wasShort) {
+            isShortForDeliveries = isShort;
+            if (isShort) {
+                deliveryShortages.fire();
+            }
+        }
+        add(Math.max(0, bytes));
+    }
+
+    /** Whether queues must release the bodies of their unsettled deliveries. Any thread. */
+    public boolean isShortForDeliveries() {
+        return isShortForDeliveries;
+    }
+
+    /** Fires when {@link #isShortForDeliveries} becomes true. */
+    public Signal deliveryShortages() {
+        return deliveryShortages;
+    }
+
     /**
-     * Reserves memory for a load; {@link #add} releases it. Any thread. A queue must leave as much of the reserve free as it has
+     * Reserves memory for a load; {@link #add(long, long)} releases it. Any thread. A queue must leave as much of the reserve free as it has
      * outstanding, up to a third. So consumers that do not acknowledge cannot take all of it.
      *
      * @param outstandingBytes what the queue holds and cannot page out
      * @param waiter if the reservation is refused, called once, on any thread, when it may succeed
      */
     public boolean reserve(long bytes, long outstandingBytes, Runnable waiter) {
-        long need = bytes + Math.min(outstandingBytes - bytes, reserveBytes() / 3);
-        if (outstandingBytes < ALLOWANCE_BYTES || need <= freeBytes(heldBytes.get())) {
-            add(bytes);
+        long need = outstandingBytes < ALLOWANCE_BYTES
+                ? bytes - limitBytes / 4
+                : bytes + Math.min(outstandingBytes - bytes, reserveBytes / 3);
+        if (outstandingBytes < GUARANTEED_BYTES || need <= freeBytes()) {
+            if (bytes > 0) {
+                add(0, bytes);
+            }
             return true;
         }
         synchronized (waiters) {
             waiters.put(waiter, need);
             smallestNeed = Math.min(smallestNeed, need);
+        }
+        if (!isShortForDeliveries && deliveryBytes.get() > reserveBytes / 6) {
+            isShortForDeliveries = true;
+            deliveryShortages.fire();
         }
         add(0); // Another thread may have released memory meanwhile.
         return false;
@@ -150,22 +198,18 @@ public final class MemoryBudget {
     private void wake() {
         List<Runnable> woken = new ArrayList<>();
         synchronized (waiters) {
-            smallestNeed = 0; // A release during the scan waits for it, and scans again.
-            long free = freeBytes(heldBytes.get());
+            smallestNeed = Long.MIN_VALUE; // A release during the scan waits for it, and scans again.
+            long free = freeBytes();
             waiters.entrySet().removeIf(waiter -> waiter.getValue() <= free && woken.add(waiter.getKey()));
             smallestNeed = waiters.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
         }
         woken.forEach(Runnable::run);
     }
 
-    private long reserveBytes() {
-        return connections.limitBytes() / 2 * 3;
-    }
-
-    /** What is left of the limit and the reserve. */
-    private long freeBytes(long held) {
-        long ceiling = limitBytes + reserveBytes();
-        return Math.min(ceiling < 0 ? Long.MAX_VALUE : ceiling, Long.MAX_VALUE / 2) - held;
+    /** What deliveries may still take: the reserve, and as much of the first half of the limit as nothing else uses. */
+    private long freeBytes() {
+        long unused = Math.max(0, limitBytes / 2 - otherBytes.get());
+        return reserveBytes + unused - deliveryBytes.get();
     }
 
     /** Beyond which queues page out. Message ids do not count towards it. */
@@ -196,6 +240,6 @@ public final class MemoryBudget {
 
     /** What queues and connections hold, as far as they have told. Any thread. */
     public long heldBytes() {
-        return heldBytes.get();
+        return otherBytes.get() + deliveryBytes.get();
     }
 }

@@ -15,6 +15,9 @@ public final class Message implements PublishedMessage {
     /** What an instance costs beside its arrays' contents: object headers, references, a queue's entry. In bytes. */
     public static final int OVERHEAD_BYTES = 160;
 
+    /** Stands for a body that was released. It is recognised by its identity. */
+    private static final byte[] RELEASED = {};
+
     private final String exchange;
     private final byte[] routingKey;
     private final MessageHeader header;
@@ -34,11 +37,15 @@ public final class Message implements PublishedMessage {
      * @param body may be empty
      */
     public Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body) {
+        this(exchange, routingKey, header, body, body.length);
+    }
+
+    private Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body, int bodyBytes) {
         this.exchange = exchange;
         this.routingKey = routingKey;
         this.header = header;
         this.body = body;
-        this.bodyBytes = body.length;
+        this.bodyBytes = bodyBytes;
         this.footprint = OVERHEAD_BYTES + routingKey.length + header.encoded().length + body.length;
     }
 
@@ -51,8 +58,36 @@ public final class Message implements PublishedMessage {
         return routingKey;
     }
 
+    /**
+     * The encoded body.
+     *
+     * @throws IllegalStateException if it was released, so that no empty body is stored or sent in its place
+     */
     public byte[] body() {
+        if (!hasBody()) {
+            throw new IllegalStateException("the body of this message is not in memory");
+        }
         return body;
+    }
+
+    /** False if the body was {@linkplain #withoutBody released}. */
+    public boolean hasBody() {
+        return body != RELEASED;
+    }
+
+    /** Whether its body is in memory, and large enough that releasing it saves memory. */
+    public boolean hasReleasableBody() {
+        return bodyBytes > OVERHEAD_BYTES && hasBody();
+    }
+
+    /** This message with its body released, if that saves memory. {@link #bodyBytes} stays the same. */
+    public Message withoutBody() {
+        return hasReleasableBody() ? new Message(exchange, routingKey, header, RELEASED, bodyBytes) : this;
+    }
+
+    /** The same message with another header. */
+    public Message with(MessageHeader newHeader) {
+        return new Message(exchange, routingKey, newHeader, body, bodyBytes);
     }
 
     /**
@@ -80,7 +115,7 @@ public final class Message implements PublishedMessage {
 
     /** What its body carries, whichever way its protocol wraps it. */
     public byte[] payload() {
-        return header.format().payload(body);
+        return header.format().payload(body());
     }
 
     /** This message for a client of another protocol; itself if that is its own. */

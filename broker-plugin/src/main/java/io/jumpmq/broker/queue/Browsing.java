@@ -20,6 +20,9 @@ final class Browsing {
     /** Messages from this position on belong to later pages. */
     private long next;
 
+    /** Whether the page lacks a delivery whose body only the log has. */
+    private boolean hasReleased;
+
     Browsing(long from, long end) {
         this.from = from;
         this.end = end;
@@ -28,7 +31,11 @@ final class Browsing {
 
     /** Offers a message that is in memory. */
     void offer(QueueEntry entry) {
-        if (entry.position() >= from && entry.position() < next) {
+        if (entry.position() < from || entry.position() >= next) {
+            return;
+        } else if (!entry.hasBody()) {
+            hasReleased = true;
+        } else {
             page.put(entry.position(), entry.stored(entry.persistent));
             if (page.size() > PAGE_MESSAGES) {
                 next = page.pollLastEntry().getKey();
@@ -36,9 +43,9 @@ final class Browsing {
         }
     }
 
-    /** Adds the messages that are paged out. */
+    /** Adds the messages that only the log has. */
     void finish(QueueStorage storage, Receiver<Browsed> receiver) {
-        if (storage.pagedOut.count == 0) {
+        if (storage.pagedOut.count == 0 && !hasReleased) {
             receiver.receive(result());
         } else {
             storage.log().read(from, PAGE_MESSAGES, READ_BYTES, loaded -> {

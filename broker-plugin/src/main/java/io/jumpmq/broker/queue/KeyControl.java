@@ -141,9 +141,10 @@ public final class KeyControl {
 
     /** The key has no message up to {@code after}. Messages move during a read, so each step looks everywhere again. */
     private void search(long id, long after, int reads, Receiver<Found> receiver) {
-        long pagedOut = elastic != null ? elastic.nextPagedOut(id, after) : id > after ? id : Long.MAX_VALUE;
-        QueueEntry held = firstInMemory(id, after, pagedOut);
-        if (held != null) {
+        long nextPagedOut = elastic != null ? elastic.nextPagedOut(id, after) : id > after ? id : Long.MAX_VALUE;
+        QueueEntry held = firstInMemory(id, after, nextPagedOut);
+        long pagedOut = held == null ? nextPagedOut : held.position();
+        if (held != null && held.hasBody()) {
             receiver.receive(new Found(Outcome.DONE, held.stored(held.persistent)));
         } else if (pagedOut == Long.MAX_VALUE) {
             receiver.receive(new Found(Outcome.NO_MESSAGE, null));

@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
+import io.jumpmq.broker.queue.backlog.PendingAnnotations;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
@@ -19,6 +20,7 @@ import io.jumpmq.broker.queue.delay.DelayFeed;
 import io.jumpmq.broker.queue.delivery.Claimable;
 import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
+import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 import io.jumpmq.broker.queue.delivery.Feed;
 import io.jumpmq.broker.queue.delivery.HeadFeed;
 import io.jumpmq.broker.queue.delivery.RoundRobinDispatcher;
@@ -81,6 +83,7 @@ public final class MessageQueue {
     private final Consumers consumers;
     private final Retries retries;
     private final OverdueDeliveries overdue;
+    private final DeliveryMemory deliveryMemory;
     private final Deliveries deliveries;
     private final Deduplication window;
     private final Intake intake;
@@ -122,12 +125,14 @@ public final class MessageQueue {
             BucketBacklog backlog = new BucketBacklog(elastic, storage, output);
             this.consumers = new Consumers(false, backlog.members);
             this.gate = new Gate(settings, backlog, storage);
-            this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters, storage);
+            this.feed = new ElasticFeed(settings, backlog, gate, consumers, unacked, deadLetters);
             this.ready = backlog;
         }
         this.retries = new Retries(settings, ready, storage, consumers::resume);
         this.overdue = new OverdueDeliveries(ready, unacked, retries);
-        this.deliveries = new Deliveries(ready, feed, unacked, consumers, deadLetters, retries, storage, counters);
+        this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
+        this.deliveries = new Deliveries(
+                ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, storage, counters);
         this.window = new Deduplication(settings.deduplicationMillis(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
@@ -351,6 +356,7 @@ public final class MessageQueue {
     /** The connection has written so much of what was delivered to the consumer, in bytes of the messages' footprints. */
     public void written(QueueConsumer consumer, int bytes, long nowMillis) {
         consumer.windowBytes += bytes;
+        deliveryMemory.recount(consumer);
         consumers.resume(consumer);
         deliveries.deliverReady(nowMillis);
     }
@@ -396,6 +402,7 @@ public final class MessageQueue {
     /** Serves a {@linkplain QueueConsumer#suspend suspended} consumer through another endpoint. It keeps its place. */
     public void reattach(QueueConsumer consumer, ConsumerEndpoint endpoint, Subscription terms) {
         consumer.reattach(endpoint, terms);
+        deliveryMemory.recount(consumer);
         consumers.resume(consumer);
     }
 
@@ -530,6 +537,8 @@ public final class MessageQueue {
             return;
         } else if (loaded.ticket() == PagedSequence.DEAD) {
             deadLetters.loaded(loaded);
+        } else if (loaded.ticket() == PendingAnnotations.TICKET) {
+            storage.annotations().loaded(loaded);
         } else if (loaded.ticket() == ForwardPaging.TICKET) {
             forwarding.paging.loaded(loaded);
             forwarding.retry(nowMillis);
@@ -564,6 +573,11 @@ public final class MessageQueue {
     /** Whether, since the last call, messages came back, or died and are kept: only now can these be paged out. */
     public boolean takeMayPageOut() {
         return storage.takeMayPageOut();
+    }
+
+    /** Through which its node bounds the memory of its unsettled deliveries. */
+    public DeliveryMemory deliveryMemory() {
+        return deliveryMemory;
     }
 
     /** Pages out the end of the queue, until about so much is in memory. Has no effect if the log cannot load. */

@@ -82,7 +82,7 @@ public final class QueueStatistics {
 
     /** The size of their bodies. */
     long heldBytes() {
-        return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOut.bytes;
+        return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOut.bytes - unacked.releasedBytes();
     }
 
     /** Their whole size: bodies, headers and objects. */
@@ -129,6 +129,8 @@ public final class QueueStatistics {
                 + deadLetters.indexBytes()
                 + forwarding.indexBytes()
                 + retries.footprint()
+                + unacked.unwrittenBytes()
+                + storage.annotations().footprint()
                 + storage.reservedBytes();
     }
 

@@ -84,7 +84,9 @@ final class CreditGrants {
     }
 
     private boolean writes() {
-        return queue.durable() || core.figures().pagedOut() > 0;
+        return queue.durable()
+                || core.figures().pagedOut() > 0
+                || core.deliveryMemory().hasReleasedBodies();
     }
 
     /** Called after each piece of the queue's work, including a request. */

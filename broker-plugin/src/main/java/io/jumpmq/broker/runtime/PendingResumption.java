@@ -54,7 +54,7 @@ final class PendingResumption {
         LongUnaryOperator nextClaim = position -> Objects.requireNonNullElse(wanted.ceiling(position), claimsEnd);
         Consumer<Stored> keepIfClaimed = stored -> {
             if (wanted.contains(stored.position())) {
-                claimed.put(stored.position(), stored);
+                claimed.put(stored.position(), stored.withoutBody());
             }
         };
         Runnable finish = () -> {

@@ -2,6 +2,7 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 
 /** One queue's account with the node's {@link MemoryBudget}, which pages the queue out. On the queue's loop. */
 final class QueueMemory {
@@ -10,12 +11,18 @@ final class QueueMemory {
     private final MemoryBudget budget;
     private final Runnable onRelease;
 
-    /** What the budget counts for this queue. */
-    private long reportedBytes;
+    private final Runnable onShortage = this::onShortage;
+
+    // What the budget counts for this queue: its deliveries with its loads, and everything else.
+    private long deliveryBytes;
+    private long otherBytes;
+
+    /** Whether the budget will wake it when deliveries must release their bodies. */
+    private volatile boolean awaitsShortage;
 
     private long idBytes;
 
-    /** @param onRelease called on any thread when a refused reservation may succeed */
+    /** @param onRelease has the queue tick; called on any thread when a refused reservation may succeed */
     QueueMemory(MemoryBudget budget, Runnable onRelease) {
         this.budget = budget;
         this.onRelease = onRelease;
@@ -24,7 +31,7 @@ final class QueueMemory {
     /** See {@link MemoryBudget#reserve}. */
     boolean reserve(long bytes, long outstandingBytes) {
         boolean isGranted = budget.reserve(bytes, outstandingBytes, onRelease);
-        reportedBytes += isGranted ? bytes : 0;
+        deliveryBytes += isGranted ? bytes : 0;
         return isGranted;
     }
 
@@ -38,6 +45,12 @@ final class QueueMemory {
     /** The queue has been deleted or abandoned. */
     void close() {
         budget.cancel(onRelease);
+        budget.deliveryShortages().cancel(onShortage);
+    }
+
+    private void onShortage() {
+        awaitsShortage = false;
+        onRelease.run();
     }
 
     /** Called after each piece of the queue's work. */
@@ -48,11 +61,37 @@ final class QueueMemory {
         if (isAlarmed || queue.statistics().heldFootprint() > keep) {
             queue.pageOut(keep);
         }
-        long footprint = queue.statistics().footprint();
-        long change = footprint - reportedBytes;
-        if (Math.abs(change) >= STEP_BYTES || (footprint == 0 && change != 0)) {
-            reportedBytes = footprint;
-            budget.add(change);
+        DeliveryMemory deliveries = queue.deliveryMemory();
+        if (!awaitsShortage && deliveries.footprint() >= STEP_BYTES && !budget.isShortForDeliveries()) {
+            awaitsShortage = true;
+            budget.deliveryShortages().await(onShortage);
+        }
+        deliveries.setReleasesBodies(budget.isShortForDeliveries());
+        if (report(deliveries.footprint(), queue.statistics().footprint()) || deliveries.isThrottled()) {
+            throttle(deliveries);
+        }
+    }
+
+    /** Returns whether the change was large enough to report. */
+    private boolean report(long forDeliveries, long footprint) {
+        long deliveryChange = forDeliveries - deliveryBytes;
+        long otherChange = footprint - forDeliveries - otherBytes;
+        long change = Math.abs(deliveryChange) + Math.abs(otherChange);
+        if (change < STEP_BYTES && (footprint != 0 || change == 0)) {
+            return false;
+        }
+        deliveryBytes += deliveryChange;
+        otherBytes += otherChange;
+        budget.add(otherChange, deliveryChange);
+        return true;
+    }
+
+    /** Messages that are in memory wait for the same condition as those that must be loaded. */
+    private void throttle(DeliveryMemory deliveries) {
+        boolean wasThrottled = deliveries.isThrottled();
+        deliveries.setThrottled(!budget.reserve(0, deliveries.footprint(), onRelease));
+        if (wasThrottled && !deliveries.isThrottled()) {
+            onRelease.run();
         }
     }
 }

@@ -37,7 +37,7 @@ final class OldOriginAdapter implements ConfirmWindow.Output {
     }
 
     void delivered(LeaderPort queue, Delivery delivery) {
-        held.add(new Held(queue, delivery));
+        held.add(new Held(queue, delivery.withoutBody()));
     }
 
     /** Looks up a delivery by its count, and forgets it if it is settled. */

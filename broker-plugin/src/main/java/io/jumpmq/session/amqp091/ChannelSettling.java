@@ -67,7 +67,7 @@ final class ChannelSettling {
         long now = loop.nowMillis();
         connection.ackBarrier().delivered(source.queueRecord());
         timeouts.delivered(source.queueRecord(), now);
-        return unacked.add(new Unacked(source, delivery.keptFor(source.queue()), now));
+        return unacked.add(new Unacked(source, delivery.withoutBody(), now));
     }
 
     /** Keeps a delivery again that a transaction was to settle. */

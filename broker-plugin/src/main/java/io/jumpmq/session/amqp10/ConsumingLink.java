@@ -344,7 +344,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         } else {
             session.connection().ackBarrier().delivered(record);
             out.setContext(new Unsettled(
-                    delivery.keptFor(queue),
+                    delivery.withoutBody(),
                     loop.nowMillis(),
                     session.connection().ackBarrier().parkedSoFar()));
             link.advance();

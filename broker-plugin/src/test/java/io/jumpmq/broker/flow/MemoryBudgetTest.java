@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MemoryBudgetTest {
     private static final long MIB = 1 << 20;
@@ -37,13 +38,13 @@ class MemoryBudgetTest {
     void aRefusedReservationIsWokenOnceWhenItFits() {
         MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
         AtomicInteger wakes = new AtomicInteger();
-        budget.add(48 * MIB);
+        budget.add(40 * MIB, 8 * MIB);
 
         assertFalse(budget.reserve(MIB, 20 * MIB, wakes::incrementAndGet));
-        budget.add(-MIB + 1);
+        budget.add(0, -MIB + 1);
         assertEquals(0, wakes.get());
-        budget.add(-1);
-        budget.add(-1);
+        budget.add(0, -1);
+        budget.add(0, -1);
         assertEquals(1, wakes.get());
         assertTrue(budget.reserve(MIB, 20 * MIB, wakes::incrementAndGet));
         assertEquals(48 * MIB - 1, budget.heldBytes());
@@ -52,10 +53,41 @@ class MemoryBudgetTest {
     @Test
     void consumersThatDoNotAcknowledgeLeaveAReserveForOtherQueues() {
         MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
-        budget.add(48 * MIB);
+        budget.add(40 * MIB, 8 * MIB);
 
         assertTrue(budget.reserve(3 * MIB, 3 * MIB, () -> {}), "one large message");
         assertFalse(budget.reserve(3 * MIB, 3 * MIB, () -> {}), "the reserve is used up");
         assertTrue(budget.reserve(MIB, 1000, () -> {}), "small messages are within the allowance");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {100 << 10, MIB, 5 * MIB, 100 * MIB})
+    void loadsStopBeforeTheAlarm(long outstandingBytes) {
+        MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
+        budget.add(10 * MIB);
+
+        int granted = 0;
+        while (granted < 1_000 && budget.reserve(100 << 10, outstandingBytes, () -> {})) {
+            granted++;
+        }
+
+        assertTrue(granted > 100 && granted < 1_000, granted + " loads");
+        assertFalse(budget.isSpent());
+    }
+
+    @Test
+    void deliveriesReleaseTheirBodiesFromAThirdOfTheReserveUntilASixth() {
+        MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
+        AtomicInteger shortages = new AtomicInteger();
+        budget.deliveryShortages().await(shortages::incrementAndGet);
+
+        budget.add(0, 4 * MIB);
+        assertFalse(budget.isShortForDeliveries());
+        budget.add(0, 1);
+        assertEquals(1, shortages.get());
+        budget.add(0, -2 * MIB);
+        assertTrue(budget.isShortForDeliveries());
+        budget.add(0, -1);
+        assertFalse(budget.isShortForDeliveries());
     }
 }

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** An elastic queue's log in memory. A load sees the log as it is at the call, and is answered when the test says so. */
 final class BucketLog implements MessageLog {
@@ -35,6 +37,8 @@ final class BucketLog implements MessageLog {
 
     /** The actions that wait for a flush; the test runs them. */
     final ArrayDeque<Runnable> untilSafe = new ArrayDeque<>();
+
+    Consumer<QueueEntry> onDeath = entry -> {};
 
     byte[] table;
     int tablesSaved;
@@ -63,7 +67,19 @@ final class BucketLog implements MessageLog {
 
     @Override
     public void returned(QueueEntry entry) {
-        kept.computeIfPresent(entry.position(), (position, old) -> entry.stored(old.persistent()));
+        kept.computeIfPresent(entry.position(), (position, old) -> {
+            Stored next = entry.stored(old.persistent());
+            return new Stored(
+                    position,
+                    entry.hasBody() ? entry.message() : old.message(),
+                    next.expiresAtMillis(),
+                    next.deliveryCount(),
+                    next.death(),
+                    next.persistent(),
+                    next.annotated(),
+                    next.stamp(),
+                    next.bucket());
+        });
     }
 
     @Override
@@ -74,6 +90,7 @@ final class BucketLog implements MessageLog {
     @Override
     public void died(QueueEntry entry, DeathReason reason) {
         returned(entry);
+        onDeath.accept(entry);
     }
 
     @Override
@@ -142,7 +159,7 @@ final class BucketLog implements MessageLog {
 
     @Override
     public void load(long from, Priorities priorities, int maxCount, int maxBytes, int ticket) {
-        if (!loadsInOrder) {
+        if (!loadsInOrder && ticket != PagedSequence.DEAD) {
             throw new AssertionError("an elastic queue loads by position");
         }
         load(

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.queue.ElasticModel.Item;
 import io.jumpmq.broker.queue.ElasticModel.Unsettled;
+import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
@@ -31,9 +32,11 @@ import io.jumpmq.ring.Assignment;
 import io.jumpmq.simulation.Story;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -85,6 +88,9 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
     private final List<QueueEntry> deadLetters = new ArrayList<>();
 
+    /** The positions of dead messages whose bodies are being loaded. */
+    private final Set<Long> deadWithoutBody = new HashSet<>();
+
     /** The consumers that got a message in the current call, by bucket. */
     private final Map<Integer, QueueConsumer> receivers = new HashMap<>();
 
@@ -105,6 +111,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     ElasticStory(long seed) {
         super(seed);
+        log.onDeath = entry -> {
+            if (!entry.hasBody() && deadWithoutBody.add(entry.position())) {
+                counts.add("deaths without a body");
+                died(entry);
+            }
+        };
         queue = new MessageQueue("q", rules.elastic(model.settings).settings(), this, log, now);
     }
 
@@ -198,6 +210,14 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void deadLetter(QueueEntry entry) {
+        require(entry.hasBody(), "a dead letter without its body", entry.position());
+        if (!deadWithoutBody.remove(entry.position())) {
+            died(entry);
+        }
+        deadLetters.add(entry);
+    }
+
+    private void died(QueueEntry entry) {
         arrive();
         DeathReason reason = entry.death();
         long position = entry.position();
@@ -211,7 +231,6 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 reason != DeathReason.DELIVERY_LIMIT || model.retries.mustDie(item),
                 "below the delivery limit",
                 position);
-        deadLetters.add(entry);
         counts.add(reason.text());
     }
 
@@ -250,6 +269,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         trace(step);
         confirmDeadLetters();
         queue.pageOut(keepBytes);
+        queue.deliveryMemory().setReleasesBodies(keepBytes <= 4_000);
         if (queue.nextDeadline()
                 <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.
             checkReceivers(snapshot().assignment());
@@ -288,6 +308,14 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void confirmDeadLetters() {
+        while (!deadWithoutBody.isEmpty()) {
+            LogListener.Loaded dead = log.answers.stream()
+                    .filter(answer -> answer.ticket() == PagedSequence.DEAD)
+                    .findFirst()
+                    .orElseThrow();
+            log.answers.remove(dead);
+            queue.loaded(dead, now);
+        }
         while (!deadLetters.isEmpty()) {
             target.confirm(deadLetters.remove(0), now);
         }
@@ -310,7 +338,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     private void publish() {
         int key = anyKey();
-        Letter letter = Letter.of("x".repeat(1 + random.nextInt(20)))
+        Letter letter = Letter.of("x".repeat(1 + random.nextInt(20) * 20))
                 .key(ElasticModel.keyName(key))
                 .priority(random.nextInt(10));
         long expiry = percent(expiringPercent) ? now + 1 + random.nextInt(400) : NEVER;

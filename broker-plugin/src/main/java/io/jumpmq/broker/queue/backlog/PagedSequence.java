@@ -95,10 +95,14 @@ public final class PagedSequence {
         countHeld(1, entry);
     }
 
-    /** Adds a message that precedes all that were appended and are still here. */
+    /** Adds a message that precedes all that were appended and are still here. Without its body, it is paged out. */
     public void insert(QueueEntry entry) {
         total.add(1, entry.bodyBytes());
-        hold(entry);
+        if (entry.hasBody()) {
+            hold(entry);
+        } else {
+            pageOut(entry);
+        }
     }
 
     /** As {@link #insert}, for a message that another pager of this backlog has paged out. */
@@ -139,7 +143,8 @@ public final class PagedSequence {
     }
 
     /** Removes a message from any place. Returns null if this sequence has no such message. */
-    @Nullable QueueEntry remove(LogListener.Stored stored) {
+    @Nullable
+    QueueEntry remove(LogListener.Stored stored) {
         QueueEntry entry = positions.remove(stored.position()) ? removePagedOut(stored) : removeHeld(stored.position());
         if (entry != null) {
             total.add(-1, -entry.bodyBytes());

@@ -38,8 +38,12 @@ final class ParkedMessages {
     }
 
     void add(QueueEntry entry) {
-        resident.put(entry.position(), entry);
         count(1, entry);
+        if (entry.hasBody()) {
+            resident.put(entry.position(), entry);
+        } else {
+            pageOut(entry);
+        }
     }
 
     private void count(int sign, QueueEntry entry) {
@@ -68,12 +72,14 @@ final class ParkedMessages {
     /** Pages out all messages if they take more than so much memory. */
     void pageOut(long keepBytes) {
         if (residentBytes > keepBytes) {
-            for (QueueEntry entry : resident.values()) {
-                pager.pageOut(entry);
-                pagedOut.put(entry.position(), new PagedOut(entry.priority(), entry.bodyBytes(), entry.persistent));
-            }
+            resident.values().forEach(this::pageOut);
             resident.clear();
-            residentBytes = 0;
         }
+    }
+
+    private void pageOut(QueueEntry entry) {
+        residentBytes -= entry.footprint();
+        pager.pageOut(entry);
+        pagedOut.put(entry.position(), new PagedOut(entry.priority(), entry.bodyBytes(), entry.persistent));
     }
 }

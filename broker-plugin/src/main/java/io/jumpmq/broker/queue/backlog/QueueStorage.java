@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.ArrayDeque;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -23,6 +24,7 @@ public final class QueueStorage {
     private final MessageLog log;
     private final QueueOutput output;
     private final StateRecords states;
+    private final PendingAnnotations annotations;
     private final boolean isDurable;
     private final boolean isQuorum;
     private final boolean hasPriorities;
@@ -49,6 +51,7 @@ public final class QueueStorage {
     public QueueStorage(QueueSettings settings, MessageLog log, QueueOutput output) {
         this.log = log;
         this.output = output;
+        this.annotations = new PendingAnnotations(log);
         this.isDurable = settings.durable();
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
@@ -61,6 +64,10 @@ public final class QueueStorage {
 
     public StateRecords states() {
         return states;
+    }
+
+    public PendingAnnotations annotations() {
+        return annotations;
     }
 
     /** The position that the next message or state record gets. */
@@ -171,9 +178,20 @@ public final class QueueStorage {
         uncountHeaders(entry);
         entry.annotate(header);
         countHeaders(entry);
-        if (entry.logged) {
+        if (!entry.hasBody()) {
+            annotations.add(entry);
+        } else if (entry.logged) {
             log.annotated(entry, entry.persistent);
         }
+    }
+
+    /** Leaves a delivered message's body to the log, which gets the message if it does not have it. */
+    public void releaseBody(QueueEntry entry) {
+        log(entry);
+        log.detachEntries();
+        uncountHeaders(entry);
+        entry.releaseBody();
+        countHeaders(entry);
     }
 
     /** If a stored message has died, notes that in the log, so that it is not delivered after a restart. */
@@ -193,10 +211,10 @@ public final class QueueStorage {
         }
     }
 
-    /** A delivered message is ready again. If it has a new delivery count that matters, the log keeps that. */
+    /** A delivered message is ready again. The log keeps its delivery count if that matters, or if it is about to be paged out. */
     public void requeued(QueueEntry entry, boolean isCounted) {
         mayPageOut = true;
-        if (isCounted && entry.logged) {
+        if (entry.logged && (isCounted || (!entry.hasBody() && entry.deliveryCount > 0))) {
             log.returned(entry);
         }
     }
@@ -285,6 +303,7 @@ public final class QueueStorage {
     private void delete(QueueEntry entry) {
         oldestRemoved = Math.min(oldestRemoved, entry.position());
         release(entry);
+        annotations.remove(entry.position());
         entry.setDeath(null);
         if (entry.logged) {
             entry.logged = false;
@@ -348,6 +367,10 @@ public final class QueueStorage {
         afterLoad.accept(entry);
         countHeaders(entry);
         countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
+        MessageHeader header = annotations.remove(entry.position());
+        if (header != null) {
+            annotate(entry, header);
+        }
     }
 
     /** A message cannot be read. The log keeps what is left of it until the queue is purged. */
@@ -376,6 +399,7 @@ public final class QueueStorage {
     public void deleteAll(long end, NavigableSet<Long> spared) {
         beforeRemoval.accept(end - 1);
         hasUnreadable = false;
+        annotations.retainAll(spared);
         long from = 0;
         NavigableSet<Long> kept = new TreeSet<>(spared);
         kept.addAll(states.positions());
@@ -405,6 +429,7 @@ public final class QueueStorage {
     /** The queue has forgotten its messages. Publishers that still wait cannot be confirmed. */
     public void abandon() {
         states.abandon();
+        annotations.retainAll(Set.of());
         persistent.add(-persistent.count, -persistent.bytes);
         headerBytes = 0;
         reservedBytes = 0;

@@ -18,12 +18,20 @@ public final class QueueConsumer {
     /** A window that no bytes in flight can open again. */
     private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
 
+    /** A connection reports what it has written in steps of this size, so a smaller part of the window may be written already. */
+    private static final int REPORT_BYTES = QueuePort.WINDOW_BYTES / 4;
+
     private ConsumerEndpoint endpoint;
     private final String tag;
     private final boolean noAck;
     private final boolean exclusive;
     private final int priority;
     private final MemberOptions options;
+
+    /** What its queue counts as not yet written to it. */
+    private int unwrittenBytes;
+
+    private boolean isThrottled;
 
     public int prefetch;
     public boolean needsCredit;
@@ -143,9 +151,27 @@ public final class QueueConsumer {
         isHeldBack = heldBack;
     }
 
+    /** Returns by how much the unsettled deliveries that its connection has yet to write have grown since the last call. */
+    public int recountUnwritten() {
+        int before = unwrittenBytes;
+        int inFlight = QueuePort.WINDOW_BYTES - windowBytes;
+        boolean isSuspended = windowBytes < SHUT_WINDOW / 4 * 3;
+        unwrittenBytes = unacknowledged == 0 || inFlight < REPORT_BYTES || isSuspended ? 0 : inFlight;
+        return unwrittenBytes - before;
+    }
+
+    /** A throttled consumer has no room, whatever its prefetch limit. */
+    public void setThrottled(boolean on) {
+        isThrottled = on;
+    }
+
     /** Whether it has room for a message; if it has to ask for credit, then its turn is the time to ask. */
     public boolean hasRoom() {
-        return windowBytes > 0 && !wantsCredit && !isHeldBack && (noAck || prefetch == 0 || unacknowledged < prefetch);
+        return windowBytes > 0
+                && !wantsCredit
+                && !isHeldBack
+                && !isThrottled
+                && (noAck || prefetch == 0 || unacknowledged < prefetch);
     }
 
     /** Whether it takes a message now that its turn has come. If it only lacks credit, it asks for some. */

@@ -24,6 +24,7 @@ public final class Deliveries implements Claimable {
     private final Backlog ready;
     private final Feed feed;
     private final UnackedMessages unacked;
+    private final DeliveryMemory memory;
     private final Consumers consumers;
     private final DeadLettering deadLetters;
     private final Retries retries;
@@ -34,6 +35,7 @@ public final class Deliveries implements Claimable {
             Backlog ready,
             Feed feed,
             UnackedMessages unacked,
+            DeliveryMemory memory,
             Consumers consumers,
             DeadLettering deadLetters,
             Retries retries,
@@ -42,6 +44,7 @@ public final class Deliveries implements Claimable {
         this.ready = ready;
         this.feed = feed;
         this.unacked = unacked;
+        this.memory = memory;
         this.consumers = consumers;
         this.deadLetters = deadLetters;
         this.retries = retries;
@@ -73,6 +76,7 @@ public final class Deliveries implements Claimable {
         }
         Delivery delivery = handOut(entry, consumer, consumer.noAck());
         consumer.windowBytes -= delivery.message().footprint();
+        memory.delivered(consumer);
         consumers.served(consumer);
         consumer.endpoint().deliver(consumer, delivery);
     }
@@ -96,13 +100,15 @@ public final class Deliveries implements Claimable {
             retries.recall(entry);
         }
         ready.markSeen(entry);
-        int attempt = 0;
+        Delivery delivery;
         if (noAck) {
             consumed(entry);
+            delivery = entry.delivery(0);
         } else {
-            attempt = hold(entry, consumer);
+            delivery = entry.delivery(hold(entry, consumer));
+            memory.handedOut(entry);
         }
-        return feed.labelled(entry.delivery(attempt), consumer);
+        return feed.labelled(delivery, consumer);
     }
 
     private void consumed(QueueEntry entry) {
@@ -134,6 +140,7 @@ public final class Deliveries implements Claimable {
             consumer.unacknowledged--;
             entry.consumer = null;
             retries.suspects().endTrial(entry);
+            memory.settled(consumer);
         }
         consumers.resume(consumer);
     }
@@ -148,7 +155,9 @@ public final class Deliveries implements Claimable {
         }
         ready.markSeen(entry);
         retries.recall(entry);
-        return hold(entry, consumer);
+        int attempt = hold(entry, consumer);
+        memory.handedOut(entry);
+        return attempt;
     }
 
     @Override
@@ -247,7 +256,7 @@ public final class Deliveries implements Claimable {
     public void annotate(Delivery delivery, MessageHeader header) {
         QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
         if (entry != null) {
-            storage.annotate(entry, feed.unlabelled(header));
+            unacked.update(entry, annotated -> storage.annotate(annotated, feed.unlabelled(header)));
         }
     }
 

@@ -179,8 +179,7 @@ public final class HeadFeed implements Feed {
     }
 
     private void load(PagedSequence sequence, boolean accumulates) {
-        long outstanding = unacked.bytes()
-                + storage.headerBytes()
+        long outstanding = unacked.footprint()
                 + deadLetters.indexBytes()
                 + (long) ready.parkedCount() * Retries.KEY_BYTES
                 + sequence.nextBytes();

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -34,6 +36,9 @@ public final class UnackedMessages {
     private @Nullable DeliveryHolder[] holders = new DeliveryHolder[MIN_PLACES];
     private int count;
     private long bytes;
+    private long releasedBytes;
+    private long headerBytes;
+    private long unwrittenBytes;
     private int lastAttempt;
 
     public int count() {
@@ -43,6 +48,38 @@ public final class UnackedMessages {
     /** Size of their bodies. */
     public long bytes() {
         return bytes;
+    }
+
+    /** Size of the bodies that only the log has. */
+    public long releasedBytes() {
+        return releasedBytes;
+    }
+
+    /** Size of the released bodies that connections may still refer to, because they have not written them yet. */
+    public long unwrittenBytes() {
+        return Math.min(unwrittenBytes, releasedBytes);
+    }
+
+    void addUnwritten(long change) {
+        unwrittenBytes += change;
+    }
+
+    /** All memory that they take. */
+    public long footprint() {
+        return (long) count * Message.OVERHEAD_BYTES + headerBytes + bytes - releasedBytes + unwrittenBytes();
+    }
+
+    /** Applies a change that affects the size of one of the messages. */
+    void update(QueueEntry entry, Consumer<QueueEntry> change) {
+        account(-1, entry);
+        change.accept(entry);
+        account(1, entry);
+    }
+
+    private void account(long sign, QueueEntry entry) {
+        bytes += sign * entry.bodyBytes();
+        releasedBytes += sign * (entry.bodyBytes() - entry.residentBodyBytes());
+        headerBytes += sign * entry.headerBytes();
     }
 
     /** Keeps a message, which is not among them. Returns the number of this attempt. */
@@ -57,12 +94,13 @@ public final class UnackedMessages {
         lastAttempt = lastAttempt == Integer.MAX_VALUE ? 1 : lastAttempt + 1;
         put(entry, lastAttempt, holder);
         count++;
-        bytes += entry.bodyBytes();
+        account(1, entry);
         return lastAttempt;
     }
 
     /** A message; null: it is not there, or was handed out once more since that attempt. */
-    @Nullable QueueEntry get(long position, int attempt) {
+    @Nullable
+    QueueEntry get(long position, int attempt) {
         int at = find(position);
         return attempts[at] == attempt ? entries[at] : null;
     }
@@ -74,14 +112,15 @@ public final class UnackedMessages {
     }
 
     /** Takes a message out; null as with {@link #get}. */
-    @Nullable QueueEntry take(long position, int attempt) {
+    @Nullable
+    QueueEntry take(long position, int attempt) {
         int at = find(position);
         QueueEntry entry = entries[at];
         if (entry == null || attempts[at] != attempt) {
             return null;
         }
         free(at);
-        bytes -= entry.bodyBytes();
+        account(-1, entry);
         if (--count == 0 && entries.length > MAX_SPARE_PLACES) {
             clear();
         }
@@ -137,6 +176,8 @@ public final class UnackedMessages {
         holders = new DeliveryHolder[MIN_PLACES];
         count = 0;
         bytes = 0;
+        releasedBytes = 0;
+        headerBytes = 0;
     }
 
     private void put(QueueEntry entry, int attempt, @Nullable DeliveryHolder holder) {

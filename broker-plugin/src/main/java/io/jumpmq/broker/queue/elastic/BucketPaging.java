@@ -47,8 +47,17 @@ final class BucketPaging {
         this.pager = pager;
     }
 
-    /** Puts a message that is in memory into its line. */
-    void hold(MessageLine line, BucketEntry entry) {
+    /** Puts a published or returned message into its line. Without its body, it is paged out. */
+    void add(MessageLine line, BucketEntry entry) {
+        if (entry.hasBody()) {
+            hold(line, entry);
+        } else {
+            residentBytes += entry.footprint();
+            pageOut(line, entry);
+        }
+    }
+
+    private void hold(MessageLine line, BucketEntry entry) {
         buckets.insert(line, entry);
         residentBytes += entry.footprint();
     }
@@ -144,7 +153,7 @@ final class BucketPaging {
     private void pageOut(MessageLine line, BucketEntry entry) {
         earliestExpiryMillis =
                 Math.min(pager.count() == 0 ? QueueEntry.NEVER : earliestExpiryMillis, entry.expiresAtMillis());
-        if (entry.position() == buckets.firstPosition()) {
+        if (entry.position() <= buckets.firstPosition()) {
             oldestPosition = entry.position();
             oldestExpiryMillis = entry.expiresAtMillis();
         }

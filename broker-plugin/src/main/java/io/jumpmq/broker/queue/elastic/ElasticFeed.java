@@ -3,7 +3,6 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
-import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.Deliveries;
@@ -38,7 +37,6 @@ public final class ElasticFeed implements Feed {
     private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
-    private final QueueStorage storage;
 
     /** By attempt. */
     private final Map<Integer, Hold> holds = new HashMap<>();
@@ -53,8 +51,7 @@ public final class ElasticFeed implements Feed {
             Gate gate,
             Consumers consumers,
             UnackedMessages unacked,
-            DeadLettering deadLetters,
-            QueueStorage storage) {
+            DeadLettering deadLetters) {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
         this.gate = gate;
@@ -64,7 +61,6 @@ public final class ElasticFeed implements Feed {
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
-        this.storage = storage;
     }
 
     @Override
@@ -154,7 +150,7 @@ public final class ElasticFeed implements Feed {
             dropExpired(nowMillis);
         }
         if (loads.isAsked() && !loads.isInFlight()) {
-            loads.start(unacked.bytes() + storage.headerBytes() + deadLetters.indexBytes());
+            loads.start(unacked.footprint() + deadLetters.indexBytes());
         }
         consumers.endDrains(this);
     }

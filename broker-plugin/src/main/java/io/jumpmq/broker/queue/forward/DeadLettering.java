@@ -103,7 +103,10 @@ public final class DeadLettering {
         counters.died(reason);
         output.died(reason);
         entry.setDeath(reason);
-        if (isRecorded) {
+        if (!hasExchange && !entry.hasBody()) {
+            send(entry); // It is discarded, so its body is not loaded.
+            return;
+        } else if (isRecorded || !entry.hasBody()) {
             storage.recordDeath(entry);
         }
         storage.countHeaders(entry);

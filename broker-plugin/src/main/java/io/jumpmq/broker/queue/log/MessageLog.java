@@ -19,6 +19,9 @@ public interface MessageLog {
      */
     boolean append(QueueEntry entry, boolean persistent);
 
+    /** Stops referring to the entries that were appended, so that they may release their bodies. */
+    default void detachEntries() {}
+
     /** The entry need not come back: it was acknowledged, purged, dropped or safely dead-lettered. */
     void delete(long position);
 

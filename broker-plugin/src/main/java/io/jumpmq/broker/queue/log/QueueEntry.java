@@ -101,8 +101,28 @@ public class QueueEntry {
 
     /** Has it say something else before its body. */
     public void annotate(MessageHeader header) {
-        message = new Message(message.exchange(), message.routingKey(), header, message.body());
+        message = message.with(header);
         annotated = true;
+    }
+
+    /** False if only the log has the body. Such an entry is an unsettled delivery, and is paged out if it returns. */
+    public boolean hasBody() {
+        return message.hasBody();
+    }
+
+    /** The log must have the message. */
+    public void releaseBody() {
+        message = message.withoutBody();
+    }
+
+    /** Takes the body from a copy that was read from the log. */
+    public void restoreBody(Message stored) {
+        message = stored.with(message.header());
+    }
+
+    /** The size of the body if it is in memory; else 0. */
+    public int residentBodyBytes() {
+        return hasBody() ? message.bodyBytes() : 0;
     }
 
     /** Its place among all messages of its queue, in the order of publishing. A requeued entry goes back to it. */
@@ -142,9 +162,9 @@ public class QueueEntry {
 
     /** The memory that a message takes beside its body: key, header, and the rest of a large body's last region. */
     public int headerBytes() {
-        int array = ARRAY_HEADER_BYTES + message.bodyBytes();
+        int array = ARRAY_HEADER_BYTES + residentBodyBytes();
         int padding = array > REGION_BYTES / 2 ? Math.floorMod(-array, REGION_BYTES) : 0;
-        return message.footprint() - Message.OVERHEAD_BYTES - message.bodyBytes() + padding;
+        return message.footprint() - Message.OVERHEAD_BYTES - residentBodyBytes() + padding;
     }
 
     /** The memory that it takes until it is paged out. */

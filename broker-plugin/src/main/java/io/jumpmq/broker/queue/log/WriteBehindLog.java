@@ -169,6 +169,11 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     @Override
+    public void detachEntries() {
+        caughtUp();
+    }
+
+    @Override
     public void deleteAll(long first, long last) {
         caughtUp().deleteAll(first, last);
     }

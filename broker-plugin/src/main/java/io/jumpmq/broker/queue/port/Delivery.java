@@ -30,11 +30,9 @@ public record Delivery(Message message, long position, int attempt, int acquired
         return Math.max(acquiredCount, deliveryCount);
     }
 
-    /** What is kept of it until it is settled. A body from another node is a copy, which would count nowhere. */
-    public Delivery keptFor(QueuePort queue) {
-        return queue.isHere()
-                ? this
-                : with(new Message(message.exchange(), message.routingKey(), message.header(), new byte[0]));
+    /** What is kept of it until it is settled. Only its queue decides how long the body stays in memory. */
+    public Delivery withoutBody() {
+        return message.hasReleasableBody() ? with(message.withoutBody()) : this;
     }
 
     /** The same attempt, with another form of its message. */

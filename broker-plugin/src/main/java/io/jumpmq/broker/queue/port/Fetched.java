@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param left how many messages are ready still
  */
 public record Fetched(@Nullable Delivery delivery, int left) {
-    /** The next message is on disk, and unacknowledged deliveries leave no memory to load it. */
+    /** Unacknowledged deliveries leave no memory for the next message. */
     public static final Fetched OUT_OF_MEMORY = new Fetched(null, -1);
 
     /** Throws an {@link AmqpException} if this is {@link #OUT_OF_MEMORY}. */

@@ -97,6 +97,20 @@ public interface LogListener {
         public boolean isState() {
             return bucket == STATE;
         }
+
+        /** See {@link Message#withoutBody}. */
+        public Stored withoutBody() {
+            return new Stored(
+                    position,
+                    message.withoutBody(),
+                    expiresAtMillis,
+                    deliveryCount,
+                    death,
+                    persistent,
+                    annotated,
+                    stamp,
+                    bucket);
+        }
     }
 
     /** One that died and is kept until its dead letter is safe. */

@@ -1,0 +1,106 @@
+package io.jumpmq.broker.queue.delivery;
+
+import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Bounds the memory of a queue's unsettled deliveries, in two steps that its node orders. First the queue releases their bodies, and
+ * reads a body from the log again if its message returns. If the rest is still too much, it throttles its consumers. Neither is possible
+ * unless the log can load. Reasons: {@code docs/decisions/0002-event-loops.md}.
+ */
+public final class DeliveryMemory {
+    private final UnackedMessages unacked;
+    private final Consumers consumers;
+    private final QueueStorage storage;
+
+    /** The throttled consumers that have unsettled deliveries. */
+    private final Set<QueueConsumer> throttled = new LinkedHashSet<>(0);
+
+    private boolean releasesBodies;
+    private boolean isThrottled;
+
+    public DeliveryMemory(UnackedMessages unacked, Consumers consumers, QueueStorage storage) {
+        this.unacked = unacked;
+        this.consumers = consumers;
+        this.storage = storage;
+    }
+
+    /** The memory of unsettled deliveries and of loads in flight; 0 if the queue cannot bound it. */
+    public long footprint() {
+        return storage.log().loads() ? unacked.footprint() + storage.reservedBytes() : 0;
+    }
+
+    public boolean hasReleasedBodies() {
+        return unacked.releasedBytes() > 0;
+    }
+
+    /** Sets whether only the log keeps the bodies of unsettled deliveries, including those of earlier deliveries. */
+    public void setReleasesBodies(boolean on) {
+        if (on != releasesBodies && storage.log().loads()) {
+            releasesBodies = on;
+            if (on) {
+                unacked.entries()
+                        .filter(entry -> entry.message().hasReleasableBody())
+                        .sorted(Comparator.comparingLong(QueueEntry::position))
+                        .forEach(this::releaseBody);
+            }
+        }
+    }
+
+    /** An unsettled delivery has been made from this entry. */
+    void handedOut(QueueEntry entry) {
+        if (releasesBodies && entry.message().hasReleasableBody()) {
+            releaseBody(entry);
+        }
+    }
+
+    private void releaseBody(QueueEntry entry) {
+        unacked.update(entry, storage::releaseBody);
+    }
+
+    public boolean isThrottled() {
+        return isThrottled;
+    }
+
+    /**
+     * Sets whether a consumer gets its next message only when it has settled all others. It delivers nothing: a tick must follow when
+     * the throttle ends.
+     */
+    public void setThrottled(boolean on) {
+        isThrottled = on;
+        if (!on) {
+            for (QueueConsumer consumer : throttled) {
+                consumer.setThrottled(false);
+                consumers.resume(consumer);
+            }
+            throttled.clear();
+        }
+    }
+
+    /** A consumer has been given a message. */
+    void delivered(QueueConsumer consumer) {
+        recount(consumer);
+        if (isThrottled && consumer.unacknowledged > 0) {
+            consumer.setThrottled(true);
+            throttled.add(consumer);
+        }
+    }
+
+    /** A consumer has settled a message. */
+    void settled(QueueConsumer consumer) {
+        recount(consumer);
+        if (isThrottled && consumer.unacknowledged == 0) {
+            consumer.setThrottled(false);
+            throttled.remove(consumer);
+        }
+    }
+
+    /** A consumer's window has changed. */
+    public void recount(QueueConsumer consumer) {
+        unacked.addUnwritten(consumer.recountUnwritten());
+    }
+}
