@@ -608,6 +608,11 @@ public final class MessageQueue {
         return feed.isLoading();
     }
 
+    /** Whether a dead letter is being loaded, which {@link #delete} would drop. */
+    public boolean isLoadingDeadLetters() {
+        return deadLetters.isLoading();
+    }
+
     // Its state.
 
     public QueueSettings settings() {

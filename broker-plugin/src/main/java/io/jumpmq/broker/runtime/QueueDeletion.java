@@ -36,6 +36,11 @@ final class QueueDeletion {
     /** How long a non-durable auto-delete queue waits for an interrupted consumer to return. A durable one waits indefinitely. */
     private static final long RETURN_MILLIS = 60_000;
 
+    /** How long a deletion waits for dead letters that are being loaded, and how often it checks. */
+    private static final long LOAD_TIMEOUT_MILLIS = 5_000;
+
+    private static final long LOAD_CHECK_MILLIS = 5;
+
     private enum State {
         OPEN,
         PROPOSED,
@@ -80,6 +85,21 @@ final class QueueDeletion {
 
     /** Deletes the queue if the request's conditions hold. */
     void request(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        afterDeadLetters(
+                LOAD_TIMEOUT_MILLIS, () -> decide(request, answer), () -> answer.receive(new QueueReply.NotLeader<>()));
+    }
+
+    /** A message that was rejected just before the deletion is still dead-lettered, although its body must be loaded first. */
+    private void afterDeadLetters(long timeoutMillis, Runnable action, Runnable ifResigned) {
+        if (timeoutMillis > 0 && core.isLoadingDeadLetters()) {
+            Runnable again = () -> afterDeadLetters(timeoutMillis - LOAD_CHECK_MILLIS, action, ifResigned);
+            ownerLoop.schedule(() -> mailbox.run(again, ifResigned, 0), LOAD_CHECK_MILLIS);
+        } else {
+            action.run();
+        }
+    }
+
+    private void decide(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         if (!isOpen()) {
             answer.receive(new QueueReply.Unreachable<>());
             return;
@@ -119,7 +139,7 @@ final class QueueDeletion {
         hasLostLastConsumer = false;
         disuses++;
         if (exit == ConsumerExit.LEFT) {
-            deleteUnused(UnusedReason.LAST_CONSUMER_GONE, then);
+            afterDeadLetters(LOAD_TIMEOUT_MILLIS, () -> deleteUnused(UnusedReason.LAST_CONSUMER_GONE, then), then);
             return;
         }
         if (!queue.durable()) {
@@ -129,7 +149,9 @@ final class QueueDeletion {
     }
 
     private void deleteUnused(UnusedReason reason, Runnable then) {
-        if (!isOpen() || (reason == UnusedReason.EXPIRED && context.queues().isExpirySuspended())) {
+        if (!isOpen()
+                || !core.isUnused(reason)
+                || (reason == UnusedReason.EXPIRED && context.queues().isExpirySuspended())) {
             then.run();
             return;
         }
@@ -147,7 +169,7 @@ final class QueueDeletion {
     }
 
     private void deleteIfStillUnused(UnusedReason reason, int disuse) {
-        if ((reason == UnusedReason.EXPIRED || disuse == disuses) && core.isUnused(reason)) {
+        if (reason == UnusedReason.EXPIRED || disuse == disuses) {
             deleteUnused(reason, () -> {});
         }
     }

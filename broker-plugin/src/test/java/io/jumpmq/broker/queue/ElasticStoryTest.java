@@ -30,6 +30,7 @@ class ElasticStoryTest {
                     "moves by load",
                     "deliveries by free",
                     "due retries",
+                    "deaths without a body",
                     "suspects delivered alone",
                     "deliveries during a retrial",
                     "RETRY DONE",

@@ -107,6 +107,18 @@ class WriteBehindLogTest {
         };
     }
 
+    @Test
+    void aMessageThatIsHeldBackIsWrittenBeforeItsBodyIsReleased() {
+        String body = "x".repeat(1_000);
+        acknowledge(publish("quick", MANY));
+        publish(body, MANY);
+        assertThat(unflushed).doesNotContain(body);
+
+        test.queue.deliveryMemory().setReleasesBodies(true);
+
+        assertThat(unflushed).contains(body);
+    }
+
     private Delivery publish(String body, int unconfirmed) {
         test.queue.publish(Letter.of(body).message(), ticket(body, unconfirmed), test.now);
         Delivery delivery = test.channel.taken().get(0);

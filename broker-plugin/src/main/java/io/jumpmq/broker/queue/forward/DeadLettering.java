@@ -85,6 +85,11 @@ public final class DeadLettering {
         return !waiting.isEmpty() || forwarding.indexBytes() > output.keepBytes();
     }
 
+    /** Whether the next dead letter waits for the log. */
+    public boolean isLoading() {
+        return waiting.isHeadComing();
+    }
+
     /** Takes a message that has left the backlog, or was rejected. The log needs its death only if it may be recovered as dead. */
     public void die(QueueEntry entry, DeathReason reason) {
         die(entry, reason, atLeastOnce || isBehind() || !hasCredit() || (hasExchange && output.isReplicated()));
