@@ -15,6 +15,7 @@ import io.jumpmq.management.http.HttpTransfer;
 import io.jumpmq.management.http.Https;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.ObjectNames;
+import io.jumpmq.management.http.RequestScheduler;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
@@ -50,7 +51,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -115,11 +115,12 @@ public final class ManagementServer implements AutoCloseable {
     private final Cors cors;
     private final ScheduledExecutorService sampler;
     private final HttpThreads threads;
-    private final HttpMemory memory = HttpMemory.ofHeap();
-    private final ExecutorService working = HttpThreads.pool("jumpmq-management", MAX_AT_ONCE, MAX_WAITING);
+    private final HttpMemory memory = HttpMemory.forTransfers();
+    private final HttpMemory workMemory = HttpMemory.forWork();
+    private final RequestScheduler working = new RequestScheduler("jumpmq-management", MAX_AT_ONCE, MAX_WAITING);
 
     /** Answers other nodes: it never asks them, so that nodes do not wait for each other in a circle. */
-    private final ExecutorService parts = HttpThreads.pool("jumpmq-parts", MAX_PARTS_AT_ONCE, MAX_WAITING);
+    private final RequestScheduler parts = new RequestScheduler("jumpmq-parts", MAX_PARTS_AT_ONCE, MAX_WAITING);
 
     private final List<AcceptingChannel<? extends StreamConnection>> servers = new ArrayList<>();
 
@@ -236,8 +237,8 @@ public final class ManagementServer implements AutoCloseable {
     public void close() {
         sampler.shutdownNow();
         servers.forEach(IoUtils::safeClose);
-        HttpThreads.stop(working);
-        HttpThreads.stop(parts);
+        working.stop();
+        parts.stop();
     }
 
     /** All that the API answers now. */
@@ -248,7 +249,7 @@ public final class ManagementServer implements AutoCloseable {
     private Routes routes(Site its) {
         Routes routes = new Routes(this::shell);
         if (its.stopped == null) {
-            ApiRoutes.addRunning(routes, its.node, its.statistics, control, parts);
+            ApiRoutes.addRunning(routes, its.node, its.statistics, control, parts, workMemory);
             new DefinitionResources(new Definitions(its.node)).addTo(routes);
         } else {
             ApiRoutes.addStopped(routes, its.node, control);
@@ -342,6 +343,7 @@ public final class ManagementServer implements AutoCloseable {
             HttpHandler enter = unused -> answering(exchange, () -> {
                 Principal user = logins.require(exchange, login.join());
                 exchange.putAttachment(USER, user);
+                HttpTransfer.of(exchange).chargeTo(user);
                 Audit.begin(exchange, user.name());
                 threads.sockets().loggedIn(exchange);
                 Origins.requireOwn(exchange, cors);
@@ -367,18 +369,27 @@ public final class ManagementServer implements AutoCloseable {
             Call call = call(exchange);
             route.gate().accept(call);
             if (route.cheap() && exchange.isRequestComplete()) {
-                send(exchange, route.answer().apply(call));
+                answer(exchange, route, call);
                 return;
             }
             HttpTransfer.of(exchange)
                     .receive(
                             route.maxBodyBytes(),
-                            body -> exchange.dispatch(working, (HttpHandler) unused -> answering(exchange, () -> {
-                                Audit.received(exchange, body);
-                                send(exchange, route.answer().apply(call.with(body)));
-                            })),
+                            body -> exchange.dispatch(working.executor(call.user()), (HttpHandler) unused ->
+                                    answering(exchange, () -> {
+                                        Audit.received(exchange, body);
+                                        answer(exchange, route, call.with(body));
+                                    })),
                             failure -> send(exchange, failure));
         };
+    }
+
+    private static void answer(HttpServerExchange exchange, Routes.Route route, Call call) {
+        try {
+            send(exchange, route.answer().apply(call));
+        } finally {
+            call.memory().close();
+        }
     }
 
     private static boolean hasOutgrownMemory(Throwable failure) {
@@ -425,14 +436,16 @@ public final class ManagementServer implements AutoCloseable {
             values.forEach(value -> all.add(decoded(value, true)));
             query.put(decoded(name, true), all);
         });
+        Principal user = Objects.requireNonNull(exchange.getAttachment(USER));
         return new Call(
                 site.node.broker(),
                 site.node.cluster(),
-                Objects.requireNonNull(exchange.getAttachment(USER)),
+                user,
                 path,
                 query,
                 exchange.getRequestHeaders()::getFirst,
-                new byte[0]);
+                new byte[0],
+                workMemory.reservation(user));
     }
 
     /** Percent-decoding, strictly: what is no UTF-8 in the end is refused. */

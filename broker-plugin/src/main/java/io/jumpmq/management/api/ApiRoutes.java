@@ -1,11 +1,12 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.management.http.HttpMemory;
+import io.jumpmq.management.http.RequestScheduler;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
-import java.util.concurrent.ExecutorService;
 
 /** Registers the resources of this package. */
 public final class ApiRoutes {
@@ -15,10 +16,16 @@ public final class ApiRoutes {
      * Adds the routes of a running broker.
      *
      * @param parts serves the requests of other nodes
+     * @param memory for those requests
      */
     public static void addRunning(
-            Routes routes, Node node, Statistics statistics, Control control, ExecutorService parts) {
-        ScatterGather gathering = new ScatterGather(node, parts);
+            Routes routes,
+            Node node,
+            Statistics statistics,
+            Control control,
+            RequestScheduler parts,
+            HttpMemory memory) {
+        ScatterGather gathering = new ScatterGather(node, parts, memory);
         ScatterGather withRouters = gathering.withRouters();
         OperatorChannel channel = new OperatorChannel(node.broker());
         new OverviewResources(node, gathering, statistics, control).addTo(routes);

@@ -15,6 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A message key in the API: {@code key} is its text, or {@code hex} its bytes. */
 final class KeyFields {
+    /** Replaces a hot key for a user who may not read its messages. */
+    static final String HIDDEN = "(hidden)";
+
+    private static final int MAX_QUOTED = 80;
+
     private KeyFields() {}
 
     /** Reads it from a query or a body. */
@@ -23,10 +28,14 @@ final class KeyFields {
         if (hex == null) {
             return Optional.ofNullable(fields.apply("key")).map(text -> text.getBytes(UTF_8));
         }
+        if (fields.apply("key") != null) {
+            throw HttpError.badRequest("give either key or hex, not both");
+        }
         try {
             return Optional.of(HexFormat.of().parseHex(hex));
         } catch (IllegalArgumentException e) {
-            throw HttpError.badRequest("hex must be pairs of hexadecimal digits, not '" + hex + "'");
+            String shown = hex.length() <= MAX_QUOTED ? hex : hex.substring(0, MAX_QUOTED) + "…";
+            throw HttpError.badRequest("hex must be pairs of hexadecimal digits, not '" + shown + "'");
         }
     }
 

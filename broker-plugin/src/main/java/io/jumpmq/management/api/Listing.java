@@ -6,6 +6,7 @@ import io.jumpmq.management.http.HttpError;
 import io.jumpmq.security.NamePattern;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -32,7 +33,23 @@ final class Listing {
     /** In the question of another node, whose page may be any of this list. */
     private static final String PART = "part";
 
+    private static final long BYTES_PER_FIELD = 64;
+    private static final int FIELDS_PER_QUEUE = 64;
+
+    /** Of {@code sort} and {@code columns}, which are evaluated for each item. */
+    private static final int MAX_SORT_CHARACTERS = 255;
+
+    private static final int MAX_COLUMNS_CHARACTERS = 4_096;
+
     private Listing() {}
+
+    private static @Nullable String parameter(Call call, String name, int maxCharacters) {
+        String value = call.query(name);
+        if (value != null && value.length() > maxCharacters) {
+            throw HttpError.badRequest(name + " must not be longer than " + maxCharacters + " characters");
+        }
+        return value;
+    }
 
     /**
      * The list that a call asks for.
@@ -56,8 +73,7 @@ final class Listing {
             Comparator<T> order,
             Function<T, String> name,
             Function<T, Map<String, @Nullable Object>> document) {
-        return together(
-                call, all, order, name, items -> items.stream().map(document).toList());
+        return together(call, all, order, name, item -> List.of(name.apply(item)), oneByOne(call, document));
     }
 
     /**
@@ -71,23 +87,44 @@ final class Listing {
             Function<T, String> name,
             Function<T, List<String>> names,
             Function<T, Map<String, @Nullable Object>> document) {
-        return together(
-                call,
-                all,
-                Comparator.comparing(name),
-                name,
-                names,
-                items -> items.stream().map(document).toList());
+        return together(call, all, Comparator.comparing(name), name, names, oneByOne(call, document));
     }
 
-    /** As {@link #of(Call, List, Comparator, Function, Function)}, of documents that are better made together. */
+    private static <T> Function<List<T>, List<Map<String, @Nullable Object>>> oneByOne(
+            Call call, Function<T, Map<String, @Nullable Object>> document) {
+        return items -> {
+            List<Map<String, @Nullable Object>> documents = new ArrayList<>();
+            for (T item : items) {
+                Map<String, @Nullable Object> built = document.apply(item);
+                call.memory().add(BYTES_PER_FIELD * fields(built));
+                documents.add(built);
+            }
+            return documents;
+        };
+    }
+
+    private static long fields(@Nullable Object value) {
+        Collection<?> inner = value instanceof Map<?, ?> map
+                ? map.values()
+                : value instanceof Collection<?> items ? items : List.of();
+        long count = 1;
+        for (Object field : inner) {
+            count += fields(field);
+        }
+        return count;
+    }
+
+    /** As {@link #of(Call, List, Comparator, Function, Function)}, of queues, whose documents are built together. */
     static <T> Answer together(
             Call call,
             List<T> all,
             Comparator<T> order,
             Function<T, String> name,
             Function<List<T>, List<Map<String, @Nullable Object>>> documents) {
-        return together(call, all, order, name, item -> List.of(name.apply(item)), documents);
+        return together(call, all, order, name, item -> List.of(name.apply(item)), items -> {
+            call.memory().add(BYTES_PER_FIELD * FIELDS_PER_QUEUE * items.size());
+            return documents.apply(items);
+        });
     }
 
     private static <T> Answer together(
@@ -105,7 +142,7 @@ final class Listing {
                 filtered.add(item);
             }
         }
-        String sort = call.query("sort");
+        String sort = parameter(call, "sort", MAX_SORT_CHARACTERS);
         boolean reverse = "true".equals(call.query("sort_reverse"));
         if (sort == null || sort.isEmpty() || sort.equals("name")) {
             filtered.sort("name".equals(sort) ? Comparator.comparing(name) : order);
@@ -167,7 +204,7 @@ final class Listing {
                 all.addAll(maps(part.document()));
             }
         }
-        String sort = call.query("sort");
+        String sort = parameter(call, "sort", MAX_SORT_CHARACTERS);
         List<String> fields = sort == null || sort.isEmpty() || sort.equals("name") ? order : List.of(sort);
         Comparator<Map<String, @Nullable Object>> comparator = fields.stream()
                 .map(Listing::by)
@@ -210,10 +247,10 @@ final class Listing {
         }
         if ("true".equals(call.query("use_regex"))) {
             try {
-                NamePattern pattern = NamePattern.ofAnyCase(name);
+                NamePattern.Scan scan = NamePattern.ofAnyCase(name).scan();
                 return text -> {
                     try {
-                        return pattern.search(text);
+                        return scan.search(text);
                     } catch (NamePattern.TooCostlyException e) {
                         throw HttpError.badRequest(String.valueOf(e.getMessage()));
                     }
@@ -246,7 +283,7 @@ final class Listing {
     }
 
     private static List<Map<String, @Nullable Object>> columns(Call call, List<Map<String, @Nullable Object>> items) {
-        String columns = call.query("columns");
+        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
         if (columns == null || columns.isEmpty()) {
             return items;
         }

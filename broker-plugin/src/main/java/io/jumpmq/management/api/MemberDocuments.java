@@ -117,7 +117,7 @@ final class MemberDocuments {
     private static Map<String, @Nullable Object> key(HotKey hot) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         byte[] key = hot.key();
-        map.put("key", key == null ? "(hidden)" : new String(key, UTF_8));
+        map.put("key", key == null ? KeyFields.HIDDEN : new String(key, UTF_8));
         map.put("share", hot.share());
         map.put("bucket", hot.bucket());
         return map;

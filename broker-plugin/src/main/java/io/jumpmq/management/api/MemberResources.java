@@ -27,11 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class MemberResources {
     private static final String MEMBERS = "/queues/{vhost}/{name}/members";
 
-    /** The most members that a preview adds or removes; each takes one reassignment. */
+    /** The most members that a preview adds or removes. */
     private static final int MAX_STEPS = 1_000;
-
-    /** A question is forwarded to the leader with its body. */
-    private static final int MAX_QUESTION_BYTES = 1 << 20;
 
     private final Node node;
     private final LeaderRequests leaders;
@@ -61,9 +58,6 @@ public final class MemberResources {
                 leaders.route(name, (call, queue) -> Answer.of(question.answer(call, queue, snapshot(call, queue))));
         return call -> {
             elasticQueue(call);
-            if (call.body().length > MAX_QUESTION_BYTES) {
-                throw new HttpError(413, "too_large", "the body must not exceed " + MAX_QUESTION_BYTES + " bytes");
-            }
             return anywhere.apply(call);
         };
     }

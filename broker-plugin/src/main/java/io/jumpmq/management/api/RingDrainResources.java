@@ -42,6 +42,9 @@ final class RingDrainResources {
     /** Shorter than the time for which nodes wait for each other, so that an error can name the queue. */
     private static final long QUEUE_TIMEOUT_MILLIS = 3_000;
 
+    /** A request may have this many marks more than the virtual host has queues. */
+    private static final int MAX_DELETED_QUEUES = 10_000;
+
     private static final String QUEUES = "queues";
     private static final String NAME = "name";
     private static final String POSITION = "position";
@@ -60,13 +63,14 @@ final class RingDrainResources {
 
     void addTo(Routes routes) {
         routes.get("/rings/{vhost}/{exchange}/history/{epoch}/marks", this::marks)
-                .ask("/rings/{vhost}/{exchange}/drained", Call::visibleVhost, this::drained);
+                .askLarge("/rings/{vhost}/{exchange}/drained", Call::visibleVhost, this::drained);
     }
 
     // Marks.
 
     private Answer marks(Call call) {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
+        RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
         List<String> unused = call.awaitAll(); // A node that is still behind says so in its part.
         byte[] request = Json.write(Map.of(
@@ -130,14 +134,18 @@ final class RingDrainResources {
 
     private Answer drained(Call call) {
         RingResources.router(call);
-        Map<String, Long> positions = positions(call.json());
-        List<ScatterGather.Part> parts = remainders.apply(call);
+        Map<String, Long> positions = positions(call);
+        VirtualHost vhost = call.visibleVhost();
+        List<Map<String, Object>> existing = positions.entrySet().stream()
+                .filter(mark -> vhost.queue(mark.getKey()) != null)
+                .map(mark -> Map.<String, Object>of(NAME, mark.getKey(), POSITION, mark.getValue()))
+                .toList();
+        List<ScatterGather.Part> parts = remainders.apply(call.with(Json.write(Map.of(QUEUES, existing))));
         List<Map<String, @Nullable Object>> queues = new ArrayList<>();
         boolean drained = true;
         for (Map.Entry<String, Long> mark : positions.entrySet()) {
             Remainder remainder = newest(parts, mark.getKey());
-            String state =
-                    call.visibleVhost().queue(mark.getKey()) == null ? "deleted" : state(remainder, mark.getValue());
+            String state = vhost.queue(mark.getKey()) == null ? "deleted" : state(remainder, mark.getValue());
             drained &= state.equals("drained") || state.equals("deleted");
             Map<String, @Nullable Object> queue = new LinkedHashMap<>();
             queue.put(NAME, mark.getKey());
@@ -158,8 +166,13 @@ final class RingDrainResources {
         return remainder.before(mark) == 0 ? "drained" : "draining";
     }
 
-    private static Map<String, Long> positions(Fields request) {
+    private static Map<String, Long> positions(Call call) {
+        Fields request = call.json();
         request.require(QUEUES);
+        int limit = MAX_DELETED_QUEUES + call.visibleVhost().queues().size();
+        if (request.node().path(QUEUES).size() > limit) {
+            throw HttpError.badRequest("a request can have at most " + limit + " marks: split it");
+        }
         Map<String, Long> positions = new LinkedHashMap<>();
         for (Fields mark : request.objects(QUEUES)) {
             mark.require(POSITION);
@@ -187,7 +200,7 @@ final class RingDrainResources {
     private Answer ownRemainders(Call call) {
         VirtualHost vhost = call.visibleVhost();
         Map<String, CompletableFuture<Map<String, Long>>> asked = new LinkedHashMap<>();
-        for (String name : positions(call.json()).keySet()) {
+        for (String name : positions(call).keySet()) {
             QueueRecord queue = vhost.queue(name);
             if (queue != null) {
                 asked.put(

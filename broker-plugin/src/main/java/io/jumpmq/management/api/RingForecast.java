@@ -39,7 +39,12 @@ public final class RingForecast<D> {
         List<Map<String, @Nullable Object>> movedKeys = new ArrayList<>();
         double moved = 0;
         double others = 1;
+        boolean isKnown = status.path("distinct_keys").asLong() > 0;
         for (JsonNode hot : status.path("hot_keys")) {
+            if (hot.path("hash").isNull()) { // Hidden from this user, who cannot know whether the key moves.
+                isKnown = false;
+                continue;
+            }
             double share = hot.path("share").asDouble();
             D from = change.before().destinationOf(hash(hot));
             D to = change.after().destinationOf(hash(hot));
@@ -56,7 +61,7 @@ public final class RingForecast<D> {
         }
         moved += Math.max(0, others) * change.movement().total();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("moved_message_share", status.path("distinct_keys").asLong() == 0 ? null : Math.min(1, moved));
+        map.put("moved_message_share", isKnown ? Math.min(1, moved) : null);
         map.put("moved_hot_keys", movedKeys);
         map.put("wait", status.path("ordered").asBoolean() ? longestWait() : null);
         map.put(

@@ -62,33 +62,32 @@ final class RingResources {
         routes.get("/rings", call -> list(call, call.visibleVhosts()))
                 .get("/rings/{vhost}", call -> list(call, List.of(call.visibleVhost())))
                 .get(ring, call -> Listing.of(call, whole(call)))
-                .putLarge(ring, Call::vhost, this::restore)
+                .putLarge(ring, RingResources::requireChangeable, this::restore)
                 .get(ring + "/nodes", call -> {
                     router(call);
                     return Answer.of(RingAgreement.of(views.apply(call)));
                 })
                 .get(ring + "/locate", this::locate)
-                .ask(ring + "/preview", Call::visibleVhost, this::preview)
-                .putLarge(ring + "/weights", Call::vhost, this::setWeights)
+                .askLarge(ring + "/preview", Call::visibleVhost, this::preview)
+                .putLarge(ring + "/weights", RingResources::requireChangeable, this::setWeights)
                 .get(
                         ring + "/uniformity",
                         call -> Listing.of(
                                 call, status.document(call, router(call).state())))
                 .get(ring + "/history", call -> Answer.of(history(router(call))))
-                .get(ring + "/history/{epoch}/revert", call -> {
-                    VirtualHost vhost = call.visibleVhost();
-                    Command.RingArray array = before(call, router(call, vhost));
-                    RingState<RingMember> now = router(call, vhost).state();
-                    return Answer.of(status.change(
-                            call, new RingChange<>(now, Rings.restored(vhost, call.at("exchange"), array))));
-                })
-                .post(ring + "/history/{epoch}/revert", Call::vhost, call -> {
+                .get(ring + "/history/{epoch}/revert", this::previewRevert)
+                .post(ring + "/history/{epoch}/revert", RingResources::requireChangeable, call -> {
                     VirtualHost vhost = call.vhost();
                     return restore(call, vhost, before(call, router(call, vhost)));
                 })
-                .get(
-                        ring + "/export",
-                        call -> Answer.of(RingDocuments.file(router(call).state())));
+                .get(ring + "/export", RingResources::export);
+    }
+
+    /** As for a binding. Write permission on the destinations is checked once the body names them. */
+    private static void requireChangeable(Call call) {
+        VirtualHost vhost = call.vhost();
+        router(call, vhost);
+        call.require(vhost, Operation.READ, "exchange", call.at("exchange"));
     }
 
     static ConsistentHashRouter router(Call call) {
@@ -104,11 +103,13 @@ final class RingResources {
 
     /** What the ring is on this node, and up to where of the cluster's log that is so. */
     private Answer view(Call call) {
-        return Answer.of(Call.await(node.broker().commands().look(unused -> {
-            Map<String, @Nullable Object> map = RingDocuments.head(router(call).state());
-            map.put("applied_index", node.cluster().appliedIndex());
-            return map;
-        })));
+        record View(RingState<RingMember> ring, long appliedIndex) {}
+        View view = Call.await(node.broker()
+                .commands()
+                .look(unused -> new View(router(call).state(), node.cluster().appliedIndex())));
+        Map<String, @Nullable Object> map = RingDocuments.head(view.ring); // The digest would delay the catalog's loop.
+        map.put("applied_index", view.appliedIndex);
+        return Answer.of(map);
     }
 
     private Answer list(Call call, List<VirtualHost> vhosts) {
@@ -142,6 +143,7 @@ final class RingResources {
         map.put("hash_on", router.hashedOn());
         map.putAll(RingDocuments.head(state));
         map.putAll(status.document(call, state));
+        RingMemory.reserveRuns(call, state);
         map.put("buckets", RingDocuments.runs(state));
         return map;
     }
@@ -207,10 +209,31 @@ final class RingResources {
 
     private Answer preview(Call call) {
         VirtualHost vhost = call.visibleVhost();
-        router(call, vhost);
-        return Answer.of(status.change(
-                call,
-                Rings.plan(vhost, call.at("exchange"), weights(call.json())).change()));
+        RingState<RingMember> now = router(call, vhost).state();
+        List<Command.Weight> weights = weights(call.json());
+        RingMemory.reservePlan(call, now, weights);
+        return preview(call, Rings.plan(vhost, call.at("exchange"), weights).change());
+    }
+
+    private Answer previewRevert(Call call) {
+        VirtualHost vhost = call.visibleVhost();
+        ConsistentHashRouter router = router(call, vhost);
+        RingState<RingMember> earlier = changeAt(call, router).before();
+        RingMemory.reserveRuns(call, earlier);
+        RingMemory.reserveBuckets(call, earlier.bucketCount());
+        RingState<RingMember> restored = Rings.restored(vhost, call.at("exchange"), RingDocuments.array(earlier));
+        return preview(call, new RingChange<>(router.state(), restored));
+    }
+
+    private Answer preview(Call call, RingChange<RingMember> change) {
+        RingMemory.reserveFlows(call, change);
+        return Answer.of(status.change(call, change));
+    }
+
+    private static Answer export(Call call) {
+        RingState<RingMember> state = router(call).state();
+        RingMemory.reserveRuns(call, state);
+        return Answer.of(RingDocuments.file(state));
     }
 
     private Answer setWeights(Call call) {
@@ -279,7 +302,6 @@ final class RingResources {
             ConsistentHashRouter router,
             Command command,
             Predicate<RingHistory.Entry> isIts) {
-        call.require(vhost, Operation.READ, "exchange", call.at("exchange"));
         RingChange<RingMember> change;
         changing.lock();
         try {

@@ -14,6 +14,7 @@ import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.security.Permission.Operation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -56,6 +57,22 @@ final class RingStatus {
 
     /** The destinations are in the order of {@link RingState#weights}. */
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
+        return visible(call, withKeys(call, state), "hot_keys");
+    }
+
+    /** Keys are part of messages, so they need read permission. So do their hashes, by which a guess could be checked. */
+    private static Map<String, @Nullable Object> visible(
+            Call call, Map<String, @Nullable Object> document, String keys) {
+        if (!call.authorization(call.visibleVhost()).allows(Operation.READ, call.at("exchange"))) {
+            for (Map<String, @Nullable Object> hot : Listing.maps(document.get(keys))) {
+                hot.put("key", KeyFields.HIDDEN);
+                hot.replace("hash", null);
+            }
+        }
+        return document;
+    }
+
+    private Map<String, @Nullable Object> withKeys(Call call, RingState<RingMember> state) {
         Call plain = call.withoutQuery().withoutBody();
         RingTraffic traffic = new RingTraffic(counts.apply(plain), state);
         List<RingMember> members = List.copyOf(state.weights().keySet());
@@ -97,12 +114,12 @@ final class RingStatus {
         RingState<RingMember> before = change.before();
         Map<String, @Nullable Object> status = RingOrderResources.ordering(call) == null
                 ? keys(new RingTraffic(counts.apply(plain), before), before)
-                : document(call, before);
+                : withKeys(call, before);
         RingForecast<RingMember> forecast = new RingForecast<>(
                 change, Json.node(Json.text(status)), member -> Documents.name(member.destination()));
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
         map.putAll(forecast.document());
-        return map;
+        return visible(call, map, "moved_hot_keys");
     }
 
     private static Map<String, @Nullable Object> keys(RingTraffic traffic, RingState<RingMember> state) {

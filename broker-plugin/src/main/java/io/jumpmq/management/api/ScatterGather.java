@@ -9,7 +9,9 @@ import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.HttpMemory;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.RequestScheduler;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Principal;
 import io.jumpmq.value.AmqpException;
@@ -23,8 +25,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,27 +56,18 @@ final class ScatterGather {
     record Part(MemberState from, @Nullable Object document) {}
 
     /** Answers other nodes with {@code threads} from now on. */
-    ScatterGather(Node node, Executor threads) {
+    ScatterGather(Node node, RequestScheduler threads, HttpMemory memory) {
         this.node = node;
         this.cluster = node.cluster();
         this.parts = new ConcurrentHashMap<>();
         this.routerRequests = new RouterRequests();
         this.asksRouters = false;
-        cluster.answerWith(question -> {
-            CompletableFuture<byte[]> answer = new CompletableFuture<>();
-            try {
-                threads.execute(() -> {
-                    try {
-                        answer.complete(answer(Json.read(question)));
-                    } catch (RuntimeException | Error e) {
-                        answer.completeExceptionally(e);
-                    }
-                });
-            } catch (RejectedExecutionException e) {
-                answer.completeExceptionally(e);
-            }
-            return answer;
-        });
+        cluster.answerWith(bytes -> CompletableFuture.completedFuture(bytes)
+                .thenApplyAsync(Json::read, threads.executor(null))
+                .thenCompose(question -> {
+                    Principal user = ForwardedUser.read(question, node.broker().catalog());
+                    return CompletableFuture.supplyAsync(() -> answer(question, user, memory), threads.executor(user));
+                }));
     }
 
     private ScatterGather(ScatterGather ofNodes) {
@@ -306,16 +297,20 @@ final class ScatterGather {
 
     private static @Nullable Reply await(CompletableFuture<Reply> reply) {
         try {
-            return reply.join();
+            Reply arrived = reply.join();
+            if (HttpMemory.isRefusal(arrived.error)) { // Without this part, a list would seem complete.
+                throw new HttpError(arrived.status, arrived.error, arrived.reason);
+            }
+            return arrived;
         } catch (CompletionException e) {
             return null; // Whether it was reached is all that matters.
         }
     }
 
-    private byte[] answer(Fields question) {
+    private byte[] answer(Fields question, @Nullable Principal user, HttpMemory memory) {
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        try {
-            Answer answer = part(question);
+        try (HttpMemory.Reservation reserved = memory.reservation(user)) {
+            Answer answer = part(question, user, reserved);
             document.put("status", answer.status());
             document.put("document", answer.document());
         } catch (AmqpException e) {
@@ -332,9 +327,8 @@ final class ScatterGather {
         document.put("reason", error.reason());
     }
 
-    private Answer part(Fields question) {
+    private Answer part(Fields question, @Nullable Principal user, HttpMemory.Reservation memory) {
         Function<Call, Answer> part = parts.get(question.requiredText("part"));
-        Principal user = ForwardedUser.read(question, node.broker().catalog());
         if (part == null || user == null) {
             throw HttpError.notFound(); // Of a newer version, or not applied here yet.
         }
@@ -357,6 +351,7 @@ final class ScatterGather {
                 path,
                 query,
                 header -> header.equals(REASON) ? reason : null,
-                question.text("body", "").getBytes(UTF_8)));
+                question.text("body", "").getBytes(UTF_8),
+                memory));
     }
 }

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param path the variable parts of the path, by name, decoded
  * @param query the query's parameters, decoded
  * @param headers as they came, by name; null where there is none
+ * @param memory what the request has reserved; it adds to this before it builds anything large
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Call(
@@ -47,7 +48,8 @@ public record Call(
         Map<String, String> path,
         Map<String, Deque<String>> query,
         Function<String, @Nullable String> headers,
-        byte[] body) {
+        byte[] body,
+        HttpMemory.Reservation memory) {
     private static final long PATIENCE_SECONDS = 60;
 
     /** So long is waited for all nodes. */
@@ -93,16 +95,16 @@ public record Call(
 
     /** The same, now that its body has come. */
     public Call with(byte[] newBody) {
-        return new Call(broker, cluster, user, path, query, headers, newBody);
+        return new Call(broker, cluster, user, path, query, headers, newBody, memory);
     }
 
     /** The same, without what a list is asked for. */
     public Call withoutQuery() {
-        return new Call(broker, cluster, user, path, Map.of(), headers, body);
+        return new Call(broker, cluster, user, path, Map.of(), headers, body, memory);
     }
 
     public Call withoutBody() {
-        return new Call(broker, cluster, user, path, query, headers, new byte[0]);
+        return new Call(broker, cluster, user, path, query, headers, new byte[0], memory);
     }
 
     /** The same with other parameters in the query; null takes one out. */
@@ -115,11 +117,11 @@ public record Call(
                 changed.put(name, new ArrayDeque<>(List.of(value)));
             }
         });
-        return new Call(broker, cluster, user, path, changed, headers, body);
+        return new Call(broker, cluster, user, path, changed, headers, body, memory);
     }
 
     public Fields json() {
-        return Json.read(body);
+        return Json.read(body, memory::add);
     }
 
     // Who may.

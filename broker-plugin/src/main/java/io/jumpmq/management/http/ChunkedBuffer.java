@@ -1,5 +1,6 @@
 package io.jumpmq.management.http;
 
+import io.jumpmq.security.Principal;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,12 +14,18 @@ final class ChunkedBuffer extends OutputStream {
     private static final int PIECE_BYTES = 16 << 10;
 
     private final HttpMemory memory;
+    private HttpMemory.Reservation reserved;
     private final List<byte[]> pieces = new ArrayList<>();
     private int used = PIECE_BYTES;
-    private long taken;
 
     ChunkedBuffer(HttpMemory memory) {
         this.memory = memory;
+        this.reserved = memory.reservation(null);
+    }
+
+    /** Counts the bytes as this user's. Before any are written. */
+    void chargeTo(Principal user) {
+        reserved = memory.reservation(user);
     }
 
     @Override
@@ -46,8 +53,7 @@ final class ChunkedBuffer extends OutputStream {
 
     private void begin() {
         if (!pieces.isEmpty()) {
-            memory.take(PIECE_BYTES);
-            taken += PIECE_BYTES;
+            reserved.add(PIECE_BYTES);
         }
         pieces.add(new byte[PIECE_BYTES]);
         used = 0;
@@ -82,7 +88,6 @@ final class ChunkedBuffer extends OutputStream {
 
     /** They are not needed any more. */
     void release() {
-        memory.give(taken);
-        taken = 0;
+        reserved.close();
     }
 }

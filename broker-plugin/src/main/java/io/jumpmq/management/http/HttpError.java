@@ -20,13 +20,23 @@ public final class HttpError extends RuntimeException {
     private static final int GATEWAY_TIMEOUT = 504;
     private static final int INSUFFICIENT_STORAGE = 507;
 
+    /** A reason may quote the request. It goes to the log, and to the client. */
+    private static final int MAX_REASON = 4_096;
+
     private final int status;
     private final String error;
 
     public HttpError(int status, String error, String reason) {
-        super(reason, null, false, false);
+        super(shortened(reason), null, false, false);
         this.status = status;
         this.error = error;
+    }
+
+    /** The middle goes, because the advice is at the end. */
+    private static String shortened(String reason) {
+        return reason.length() <= MAX_REASON
+                ? reason
+                : reason.substring(0, MAX_REASON / 2) + "…" + reason.substring(reason.length() - MAX_REASON / 2 + 1);
     }
 
     public static HttpError badRequest(String reason) {

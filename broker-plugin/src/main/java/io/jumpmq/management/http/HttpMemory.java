@@ -1,34 +1,109 @@
 package io.jumpmq.management.http;
 
-import java.util.concurrent.atomic.AtomicLong;
+import io.jumpmq.security.Principal;
+import io.jumpmq.security.User;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** What the bodies and answers of one server, on their way, may take of the heap together. For any thread. */
+/**
+ * A part of the heap that one server's requests share. A request reserves memory before it uses it. One user who is not
+ * an administrator gets three quarters at most, so that others are still served. Any thread.
+ */
 public final class HttpMemory {
-    private static final int SHARE_OF_HEAP = 8;
+    private static final String TOO_MUCH_AT_ONCE = "too_much_at_once";
+    private static final String TOO_LARGE = "too_large_for_heap";
+    private static final String ADVICE =
+            "ask for less (a list takes page=1&page_size=500), or give the broker a larger heap";
 
-    private final AtomicLong freeBytes;
+    private final long capacity;
+    private final boolean isForWork;
+    private final Map<String, Long> usedByUser = new HashMap<>();
+    private long used;
 
     HttpMemory(long bytes) {
-        freeBytes = new AtomicLong(bytes);
+        this(bytes, false);
     }
 
-    public static HttpMemory ofHeap() {
-        return new HttpMemory(Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP);
+    HttpMemory(long bytes, boolean isForWork) {
+        this.capacity = bytes;
+        this.isForWork = isForWork;
     }
 
-    /** @throws HttpError 503 when there is not so much */
-    void take(long bytes) {
-        if (freeBytes.addAndGet(-bytes) < 0) {
-            give(bytes);
-            throw new HttpError(
-                    503,
-                    "too_much_at_once",
-                    "the memory limit for in-flight HTTP requests is reached: retry later, use pagination"
-                            + " (page=1&page_size=500), or give the broker a larger heap");
+    /** For bodies and responses while they are transferred. */
+    public static HttpMemory forTransfers() {
+        return new HttpMemory(Runtime.getRuntime().maxMemory() / 8);
+    }
+
+    /** For what requests build while they run: parsed bodies, lists and previews. */
+    public static HttpMemory forWork() {
+        return new HttpMemory(Runtime.getRuntime().maxMemory() / 4, true);
+    }
+
+    /** Whether a response's {@code error} says that a reservation was refused. */
+    public static boolean isRefusal(String error) {
+        return error.equals(TOO_MUCH_AT_ONCE) || error.equals(TOO_LARGE);
+    }
+
+    /** An empty reservation; {@code user} is null before a login. */
+    public Reservation reservation(@Nullable Principal user) {
+        return new Reservation(user == null || user.tags().contains(User.ADMINISTRATOR) ? null : user.name());
+    }
+
+    /** The memory that one request holds. */
+    public final class Reservation implements AutoCloseable {
+        /** Null: only the capacity limits it. */
+        private final @Nullable String user;
+
+        private long bytes;
+
+        private Reservation(@Nullable String user) {
+            this.user = user;
         }
-    }
 
-    void give(long bytes) {
-        freeBytes.addAndGet(bytes);
+        /**
+         * Reserves more bytes.
+         *
+         * @throws HttpError 503 while memory is short; 413 for work that would not fit by itself
+         */
+        public void add(long more) {
+            long limit = user == null ? capacity : capacity / 4 * 3;
+            synchronized (HttpMemory.this) {
+                if (isForWork && bytes + more > limit) {
+                    throw new HttpError(
+                            413,
+                            TOO_LARGE,
+                            String.format(
+                                    Locale.ROOT,
+                                    "this request needs more than its limit of %,d bytes of memory: %s",
+                                    limit,
+                                    ADVICE));
+                } else if (used + more > capacity
+                        || (user != null && usedByUser.getOrDefault(user, 0L) + more > limit)) {
+                    throw new HttpError(
+                            503,
+                            TOO_MUCH_AT_ONCE,
+                            "the memory limit for in-flight HTTP requests is reached: retry later, " + ADVICE);
+                }
+                count(more);
+            }
+        }
+
+        /** Releases all of it. It may be used again. */
+        @Override
+        public void close() {
+            synchronized (HttpMemory.this) {
+                count(-bytes);
+            }
+        }
+
+        private void count(long change) {
+            bytes += change;
+            used += change;
+            if (user != null && usedByUser.merge(user, change, Long::sum) == 0) {
+                usedByUser.remove(user);
+            }
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.management.http;
 
+import io.jumpmq.security.Principal;
 import io.undertow.io.IoCallback;
 import io.undertow.io.Sender;
 import io.undertow.server.HttpServerExchange;
@@ -63,6 +64,12 @@ public final class HttpTransfer {
 
     public static HttpTransfer of(HttpServerExchange exchange) {
         return Objects.requireNonNull(exchange.getAttachment(KEY));
+    }
+
+    /** Counts the body and the answer as this user's memory. Before either is transferred. */
+    public void chargeTo(Principal user) {
+        request.chargeTo(user);
+        answer.chargeTo(user);
     }
 
     HttpServerExchange exchange() {

@@ -3,8 +3,11 @@ package io.jumpmq.management.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -25,6 +28,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** JSON documents, and AMQP's values in them. */
@@ -65,17 +69,39 @@ public final class Json {
 
     /** Reads an object; no bytes are an empty one, and so are the words by which clients send nothing. */
     public static Fields read(byte[] body) {
+        return read(body, bytes -> {});
+    }
+
+    /** Likewise, and reserves memory as the tree grows: it can be thirty times as large as its text. */
+    static Fields read(byte[] body, LongConsumer reserve) {
         if (body.length == 0 || Arrays.equals(body, NULL) || Arrays.equals(body, UNDEFINED)) {
             return new Fields(MAPPER.createObjectNode());
         }
-        try {
-            JsonNode node = MAPPER.readTree(body);
+        try (JsonParser parser = new ReservingParser(MAPPER.createParser(body), reserve)) {
+            JsonNode node = MAPPER.readTree(parser);
             if (node == null || !node.isObject()) {
                 throw HttpError.badRequest(NOT_JSON);
             }
             return new Fields(node);
         } catch (IOException e) {
             throw HttpError.badRequest(NOT_JSON);
+        }
+    }
+
+    private static final class ReservingParser extends JsonParserDelegate {
+        private static final int BYTES_PER_TOKEN = 64;
+
+        private final LongConsumer reserve;
+
+        ReservingParser(JsonParser parser, LongConsumer reserve) {
+            super(parser);
+            this.reserve = reserve;
+        }
+
+        @Override
+        public @Nullable JsonToken nextToken() throws IOException {
+            reserve.accept(BYTES_PER_TOKEN);
+            return super.nextToken();
         }
     }
 

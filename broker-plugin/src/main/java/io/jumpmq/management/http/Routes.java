@@ -66,8 +66,13 @@ public final class Routes {
         return add(Methods.POST, path, new Route(gate, HttpThreads.LARGEST_BODY, false, true, answer));
     }
 
-    /** A question that takes a body, which may be large: as {@link #postLarge}, but nothing changes. */
+    /** A question that takes a body: as {@link #post}, but nothing changes. */
     public Routes ask(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
+        return add(Methods.POST, path, new Route(gate, SMALL_BODY, false, false, answer));
+    }
+
+    /** As {@link #ask}, with a body that may be large. */
+    public Routes askLarge(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
         return add(Methods.POST, path, new Route(gate, HttpThreads.LARGEST_BODY, false, false, answer));
     }
 

@@ -54,7 +54,7 @@ public final class PrometheusServer implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
-    private final HttpMemory memory = HttpMemory.ofHeap();
+    private final HttpMemory memory = HttpMemory.forTransfers();
     private final ExecutorService working = HttpThreads.pool("jumpmq-prometheus", MAX_AT_ONCE, MAX_WAITING);
     private final List<AcceptingChannel<? extends StreamConnection>> servers = new ArrayList<>();
 

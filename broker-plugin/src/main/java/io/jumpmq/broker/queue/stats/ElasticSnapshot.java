@@ -3,12 +3,14 @@ package io.jumpmq.broker.queue.stats;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ElasticSnapshot(
         Assignment assignment, List<Member> members, List<Bucket> buckets, ElasticFigures figures, ElasticLoad load) {
+    private static final int MAX_REASSIGNMENTS = 50;
 
     /** Whether a member receives messages. */
     public enum State {
@@ -134,24 +137,27 @@ public record ElasticSnapshot(
      * @throws IllegalArgumentException if a member to remove is not present, or a weight is out of range
      */
     public Preview preview(int add, Collection<String> remove, Map<String, Integer> weights) {
-        Assignment after = assignment;
+        List<Consumer<Assignment.Edit>> leaves = new ArrayList<>();
         for (String id : remove) {
-            Assignment.Member member = after.member(id);
+            Assignment.Member member = assignment.member(id);
             if (member == null || !member.present()) {
                 throw new IllegalArgumentException("no member '" + id + "' is present");
             }
-            after = after.leave(id, Long.MAX_VALUE);
+            leaves.add(edit -> edit.leave(id, Long.MAX_VALUE));
         }
+        Assignment after = applied(assignment, leaves);
         Assignment.Edit edit = after.edit();
         for (Assignment.Member member : after.members()) {
             if (member.present()) {
                 edit.join(member.id(), weights.getOrDefault(member.id(), member.weight()), member.named());
             }
         }
-        after = edit.apply();
+        List<Consumer<Assignment.Edit>> joins = new ArrayList<>();
         for (int i = 1; i <= add; i++) {
-            after = after.join(MemberOptions.ANONYMOUS_PREFIX + "new-" + i, 1, false);
+            String id = MemberOptions.ANONYMOUS_PREFIX + "new-" + i;
+            joins.add(next -> next.join(id, 1, false));
         }
+        after = applied(edit.apply(), joins);
         BitSet moved = new BitSet();
         if (load.hasOwners()) {
             after.forEachMove(assignment, (bucket, from, to) -> moved.set(bucket));
@@ -162,5 +168,17 @@ public record ElasticSnapshot(
                 moved.stream().mapToLong(bucket -> buckets.get(bucket).ready).sum(),
                 Math.min(1, moved.stream().mapToDouble(load.traffic()::share).sum()),
                 load.hotKeys().stream().filter(hot -> moved.get(hot.bucket())).toList());
+    }
+
+    /** Applies the steps one by one, as members arrive. Many steps are grouped, because each reassignment visits all buckets. */
+    private static Assignment applied(Assignment before, List<Consumer<Assignment.Edit>> steps) {
+        int group = (steps.size() + MAX_REASSIGNMENTS - 1) / MAX_REASSIGNMENTS;
+        Assignment after = before;
+        for (int first = 0; first < steps.size(); first += group) {
+            Assignment.Edit edit = after.edit();
+            steps.subList(first, Math.min(steps.size(), first + group)).forEach(step -> step.accept(edit));
+            after = edit.apply();
+        }
+        return after;
     }
 }
