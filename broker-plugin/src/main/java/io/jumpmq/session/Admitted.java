@@ -26,6 +26,7 @@ public abstract class Admitted implements Stage {
     private Admission admission;
     private long tokenRefreshes;
 
+    @SuppressWarnings("this-escape") // The gate calls back only in a later turn of this loop.
     protected Admitted(PacedConnection<?> connection, Admission admission) {
         this.connection = connection;
         this.catalog = connection.context().broker().catalog();

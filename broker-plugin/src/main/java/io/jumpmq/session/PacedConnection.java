@@ -40,6 +40,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private boolean isSentAway;
 
     /** A connection that has received only its protocol header. */
+    @SuppressWarnings("this-escape") // The watch calls back only in a later turn of this loop.
     protected PacedConnection(ConnectionContext context, S state) {
         this.context = context;
         this.state = state;
