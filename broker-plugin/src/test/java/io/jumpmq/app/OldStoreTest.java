@@ -16,6 +16,7 @@ import com.rabbitmq.client.GetResponse;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.release.Contents;
 import io.jumpmq.release.Endpoint;
+import io.jumpmq.release.KeyedWorkload;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -55,8 +56,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * 3, 60 messages published to it while an exclusive queue had two buckets as well, ten more in a quorum queue.
  *
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
- * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}; the JSON file beside each holds what
- * that release read back.
+ * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, and since 0.2.0 also a {@link
+ * KeyedWorkload}; the JSON file beside each holds what that release read back.
  */
 class OldStoreTest {
     private static final Path STORES = Path.of("src/test/resources/stores");
@@ -326,6 +327,9 @@ class OldStoreTest {
                     comparable(messages, isReplicated),
                     comparable(expected.path("messages"), isReplicated),
                     "messages");
+            if (expected.has("keyed")) {
+                assertContains(KeyedWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("keyed"), "keyed");
+            }
         }
     }
 

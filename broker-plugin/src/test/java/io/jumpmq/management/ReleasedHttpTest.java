@@ -13,6 +13,7 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.release.Endpoint;
+import io.jumpmq.release.KeyedWorkload;
 import io.jumpmq.release.ReleasedList;
 import io.jumpmq.release.Workload;
 import io.jumpmq.security.Authenticator;
@@ -71,7 +72,9 @@ class ReleasedHttpTest {
     }
 
     private static void fill(List<JumpMq> nodes) throws Exception {
-        Connection connection = Workload.fill(nodes.stream().map(Endpoint::of).toList());
+        List<Endpoint> endpoints = nodes.stream().map(Endpoint::of).toList();
+        Connection connection = Workload.fill(endpoints);
+        KeyedWorkload.fill(endpoints);
         CONNECTIONS.add(connection);
         Channel channel = connection.createChannel();
         channel.basicQos(1);

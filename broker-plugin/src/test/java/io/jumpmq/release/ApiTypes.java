@@ -16,12 +16,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Defines the public Java API: the public types of exchange-core and of {@code io.jumpmq.plugin}, {@code JumpMq} and the
- * exception that it throws, and every type that their public and protected signatures name, transitively.
+ * Defines the public Java API: the public types of exchange-core, {@code io.jumpmq.plugin} and {@code io.jumpmq.junit},
+ * {@code JumpMq} and the exception that it throws, and every type that their public and protected signatures name, transitively.
  */
 final class ApiTypes {
     /** Packages whose public types all belong to the API. */
-    private static final Pattern PACKAGES = Pattern.compile("io\\.jumpmq\\.(ring|plugin)\\..*");
+    private static final Pattern PACKAGES = Pattern.compile("io\\.jumpmq\\.(ring|plugin|junit)\\..*");
 
     private static final Pattern ENTRY_POINTS = Pattern.compile("io\\.jumpmq\\.(app\\.JumpMq|value\\.AmqpException)");
     private static final Pattern NAME = Pattern.compile("io\\.jumpmq\\.[\\w$]+(\\.[\\w$]+)*");

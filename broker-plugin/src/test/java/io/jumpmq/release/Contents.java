@@ -49,7 +49,7 @@ public final class Contents {
         }
         if (clustered) {
             ObjectNode homes = catalog.putObject("homes");
-            for (String queue : catalog.path("queues").findValuesAsText("name")) {
+            for (String queue : queueNames(catalog)) {
                 homes.set(
                         queue,
                         node.get("queues/shop/" + URLEncoder.encode(queue, UTF_8))
@@ -57,6 +57,15 @@ public final class Contents {
             }
         }
         return catalog;
+    }
+
+    private static List<String> queueNames(JsonNode definitions) {
+        return definitions
+                .path("queues")
+                .valueStream()
+                .filter(queue -> queue.path("vhost").asText().equals(Workload.VHOST))
+                .map(queue -> queue.path("name").asText())
+                .toList();
     }
 
     /** An export has no defined order. */
@@ -73,8 +82,7 @@ public final class Contents {
         ObjectNode queues = Endpoint.JSON.createObjectNode();
         try (Connection connection = node.connect()) {
             Channel channel = connection.createChannel();
-            for (JsonNode queue : node.get("definitions").path("queues")) {
-                String name = queue.path("name").asText();
+            for (String name : queueNames(node.get("definitions"))) {
                 ArrayNode messages = queues.putArray(name);
                 for (GetResponse got = channel.basicGet(name, true); got != null; got = channel.basicGet(name, true)) {
                     messages.add(line(got));

@@ -30,10 +30,14 @@ public record Endpoint(int amqpPort, int httpPort) {
 
     /** Connects as the user that {@link Workload} creates. */
     public Connection connect() throws IOException, TimeoutException {
+        return connect(Workload.VHOST);
+    }
+
+    Connection connect(String vhost) throws IOException, TimeoutException {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost("127.0.0.1");
         factory.setPort(amqpPort);
-        factory.setVirtualHost("shop");
+        factory.setVirtualHost(vhost);
         factory.setUsername("app");
         factory.setPassword("secret");
         factory.setAutomaticRecoveryEnabled(false);

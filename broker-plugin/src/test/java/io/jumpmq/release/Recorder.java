@@ -18,14 +18,14 @@ import java.util.zip.ZipFile;
 public final class Recorder {
     private Recorder() {}
 
-    /** {@code fill FILE NODE…}, {@code contents FILE NODE…} or {@code api FILE JAR TYPE…}; a node is two ports. */
+    /** {@code fill FILE NODE…}, {@code contents FILE NODE…} or {@code api FILE JAR JUNIT_JAR TYPE…}; a node is two ports. */
     public static void main(String[] arguments) throws Exception {
         Path file = Path.of(arguments[1]);
         List<String> rest = List.of(arguments).subList(2, arguments.length);
         switch (arguments[0]) {
             case "fill" -> fill(file, nodes(rest));
             case "contents" -> contents(file, nodes(rest));
-            case "api" -> api(file, new File(rest.get(0)), rest.subList(1, rest.size()));
+            case "api" -> api(file, new File(rest.get(0)), new File(rest.get(1)), rest.subList(2, rest.size()));
             default -> throw new IllegalArgumentException("unknown step " + arguments[0]);
         }
     }
@@ -41,6 +41,8 @@ public final class Recorder {
     /** Creates the file when the broker is filled, then holds its deliveries until the broker ends. */
     private static void fill(Path done, List<Endpoint> nodes) throws Exception {
         Connection holding = Workload.fill(nodes);
+        KeyedWorkload.fill(nodes);
+        KeyedWorkload.balance(nodes);
         Workload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
@@ -52,14 +54,15 @@ public final class Recorder {
         ObjectNode contents = Endpoint.JSON.createObjectNode();
         contents.set("catalog", Contents.catalog(nodes.get(0), nodes.size() > 1));
         contents.set("messages", Contents.takeMessages(nodes.get(0)));
+        contents.set("keyed", KeyedWorkload.observe(nodes.get(0)));
         Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
-    /** Lists the class files of a jar's API, and of further types. */
-    private static void api(Path file, File jar, List<String> further) throws Exception {
+    /** Lists the class files of a jar's API, and of further types. The JUnit extension loads only beside JUnit's API. */
+    private static void api(Path file, File jar, File junit, List<String> further) throws Exception {
         try (ZipFile zip = new ZipFile(jar);
-                URLClassLoader loader =
-                        new URLClassLoader(new URL[] {jar.toURI().toURL()}, ClassLoader.getPlatformClassLoader())) {
+                URLClassLoader loader = new URLClassLoader(
+                        new URL[] {jar.toURI().toURL(), junit.toURI().toURL()}, ClassLoader.getPlatformClassLoader())) {
             List<String> classes = zip.stream()
                     .map(ZipEntry::getName)
                     .filter(name -> name.endsWith(".class"))

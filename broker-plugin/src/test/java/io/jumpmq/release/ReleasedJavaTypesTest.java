@@ -19,7 +19,7 @@ public class ReleasedJavaTypesTest {
     void noTypeEntersTheApiUnnoticed() throws Exception {
         Stream<String> packages = new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .importPackages("io.jumpmq.ring", "io.jumpmq.plugin")
+                        .importPackages("io.jumpmq.ring", "io.jumpmq.plugin", "io.jumpmq.junit")
                         .stream()
                         .map(JavaClass::getName);
         List<String> classes = Stream.concat(packages, Stream.of(JumpMq.class.getName(), AmqpException.class.getName()))

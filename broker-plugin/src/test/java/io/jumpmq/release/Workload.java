@@ -18,6 +18,7 @@ import java.util.TreeMap;
 
 /** Fills a broker with one of everything that it stores. Nothing expires, since the fixtures are opened years later. */
 public final class Workload {
+    static final String VHOST = "shop";
     static final List<String> RINGS = List.of("ring", "ring-rabbitmq", "ring-jump-back", "ring-header");
 
     private static final List<Map<String, Object>> RING_ARGUMENTS = List.of(
