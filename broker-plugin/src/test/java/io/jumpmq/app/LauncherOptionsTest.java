@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,32 @@ class LauncherOptionsTest {
         assertThat(javaArguments("server", variable, "-XX:MaxRAMPercentage=75 -Xms1g -XX:+UsePerfData"))
                 .contains(SERIAL, "-XX:MetaspaceSize=64m")
                 .doesNotContain("-XX:MaxRAMPercentage=50", "-Xms24m", "-XX:-UsePerfData");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-Xms1g, true", "-Xmx40g, false", "-XX:MaxHeapSize=40g, false"})
+    void shortReferencesAreRequestedOnlyForTheDefaultHeapLimit(String option, boolean isRequested) throws Exception {
+        assertThat(javaArguments("server", "JUMPMQ_JAVA_OPTS", option).contains("-XX:+UseCompressedOops"))
+                .isEqualTo(isRequested);
+    }
+
+    @Test
+    void aCheckoutWritesNewClassArchivesForAnotherJavaAtTheSamePath() throws Exception {
+        Files.createDirectories(folder.resolve("broker-plugin/src"));
+        Path target = Files.createDirectories(folder.resolve("broker-plugin/target"));
+        Files.createFile(target.resolve("jumpmq.jar"));
+        javaArguments("--version", "JUMPMQ_JAVA_OPTS", "");
+        javaArguments("--version", "JUMPMQ_JAVA_OPTS", "");
+        assertThat(target.toFile().list())
+                .filteredOn(name -> name.startsWith("jumpmq-server-"))
+                .hasSize(1);
+
+        Files.writeString(folder.resolve("bin/java"), "# Another version.\n", StandardOpenOption.APPEND);
+        javaArguments("--version", "JUMPMQ_JAVA_OPTS", "");
+
+        assertThat(target.toFile().list())
+                .filteredOn(name -> name.startsWith("jumpmq-server-"))
+                .hasSize(2);
     }
 
     @ParameterizedTest
