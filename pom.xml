@@ -74,9 +74,11 @@
     <proton-j.version>0.35.0</proton-j.version>
     <qpid-jms-client.version>2.7.0</qpid-jms-client.version>
     <rabbitmq-amqp10-client.version>1.1.0</rabbitmq-amqp10-client.version>
-    <roaringbitmap.version>1.3.0</roaringbitmap.version>
+    <roaringbitmap.version>1.6.30</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <smallrye-common.version>2.14.0</smallrye-common.version>
     <undertow.version>2.4.4.Final</undertow.version>
+    <wildfly-common.version>1.5.4.Final</wildfly-common.version>
     <xnio.version>3.8.17.Final</xnio.version>
 
     <assembly-plugin.version>3.7.1</assembly-plugin.version>
@@ -225,6 +227,17 @@
         <groupId>io.undertow</groupId>
         <artifactId>undertow-core</artifactId>
         <version>${undertow.version}</version>
+      </dependency>
+      <!-- Undertow and XNIO ask for different versions of these two, and Maven 4 would choose others than Maven 3. -->
+      <dependency>
+        <groupId>org.wildfly.common</groupId>
+        <artifactId>wildfly-common</artifactId>
+        <version>${wildfly-common.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.common</groupId>
+        <artifactId>smallrye-common-constraint</artifactId>
+        <version>${smallrye-common.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jboss.xnio</groupId>

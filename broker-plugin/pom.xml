@@ -268,6 +268,8 @@
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>module-info.class</exclude>
                     <!-- Parts of libraries that no code path reaches, as TrimmedJarIT checks. -->
+                    <exclude>META-INF/services/io.undertow.client.ClientProvider</exclude>
+                    <exclude>META-INF/services/io.undertow.server.handlers.builder.HandlerBuilder</exclude>
                     <exclude>%regex[com/dynatrace/hash4j/(distinctcount|similarity|util)/.*]</exclude>
                     <exclude>%regex[com/nimbusds/(jose/jwk/(gen|source)|jwt/proc)/.*]</exclude>
                     <exclude>%regex[io/micrometer/core/(aop|ipc|util|instrument/(dropwizard|logging|step))/.*]</exclude>

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -48,6 +50,27 @@ class TrimmedJarIT {
         }
         assertThat(reached).contains("org/jctools/util/Pow2.class");
         assertThat(omitted).isEmpty();
+    }
+
+    @Test
+    void hasEveryClassThatAServiceFileNames() throws IOException {
+        List<String> providers = new ArrayList<>();
+        try (ZipFile jar = new ZipFile("target/jumpmq.jar")) {
+            for (ZipEntry entry : Collections.list(jar.entries())) {
+                if (entry.getName().matches("META-INF/services/.+")) {
+                    try (InputStream in = jar.getInputStream(entry)) {
+                        new String(in.readAllBytes(), ISO_8859_1)
+                                .lines()
+                                .map(line -> line.replaceFirst("#.*", "").strip())
+                                .filter(name -> !name.isEmpty())
+                                .forEach(providers::add);
+                    }
+                }
+            }
+            assertThat(providers)
+                    .isNotEmpty()
+                    .allMatch(name -> jar.getEntry(name.replace('.', '/') + ".class") != null);
+        }
     }
 
     private static List<String> references(ZipFile jar, ZipEntry entry) throws IOException {
