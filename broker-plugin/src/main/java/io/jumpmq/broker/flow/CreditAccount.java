@@ -39,6 +39,7 @@ public final class CreditAccount {
     /** Counts messages that wait on this loop as an overdraft. A negative amount releases them. */
     public void hold(long bytes) {
         overdrawnBytes += bytes;
+        assert overdrawnBytes >= 0 : "an account is repaid no more than it has overdrawn";
         if (bytes > 0 && overdrawnBytes > limitBytes / 2) {
             credits.sweepLater();
         } else if (overdrawnBytes <= wakeAtBytes) {

@@ -71,6 +71,11 @@ public final class Credits {
         isSweepDue = false;
         spentSinceSweep = 0;
         bySource.values().removeIf(credit -> credit.granted == credit.spent);
+        assert totalOutstanding
+                        == bySource.values().stream()
+                                .mapToLong(credit -> credit.spent - credit.granted)
+                                .sum()
+                : "the total is the sum of what is outstanding with each queue";
         bySource.values().forEach(Credit::request);
     }
 
@@ -157,6 +162,7 @@ public final class Credits {
             if (upTo <= granted) {
                 return;
             }
+            assert upTo <= requested && requested <= spent : "a queue grants only what was spent and requested";
             totalOutstanding -= upTo - granted;
             granted = upTo;
             int window = window();
@@ -167,6 +173,7 @@ public final class Credits {
             if (!overdrafts.isEmpty() || spent - requested >= nominal(window) / 4) {
                 request();
             }
+            assert overdrafts.isEmpty() || requested > granted : "an overdraft always waits for an open request";
         }
     }
 

@@ -27,10 +27,13 @@ final class Safety {
     private List<Runnable> waiting = List.of();
     private boolean awaitsCommit;
     private boolean isMarkDue;
-    private long lastMark;
-    private long lastAwaited;
-    private long flushedHere;
+
+    // Numbers of marks: safe <= flushedHere <= lastMark.
     private long safe;
+    private long flushedHere;
+    private long lastMark;
+
+    private long lastAwaited;
     private long safePosition = -1;
     private long position = -1;
 
@@ -80,7 +83,8 @@ final class Safety {
     }
 
     /** Ends a commit's records, on all replicas. Returns their mark, or null if none of them is awaited. */
-    @Nullable Mark commit(long nanos) {
+    @Nullable
+    Mark commit(long nanos) {
         awaitsCommit = false;
         leadership.log().saveProgress();
         if (!isMarkDue) {
@@ -100,6 +104,7 @@ final class Safety {
     }
 
     void flushedHere(Mark mark) {
+        assert mark.number > flushedHere && mark.number <= lastMark : "the leader's store flushes marks in order";
         flushedHere = mark.number;
         advance();
     }
@@ -108,12 +113,15 @@ final class Safety {
     void advance() {
         long flushed = leadership.mayConfirm() ? flushedHere : 0;
         for (FollowerSession follower : leadership.sessions()) {
+            assert follower.flushed() <= lastMark : "a follower reports only marks that it was sent";
             if (follower.isAwaited()) {
                 flushed = Math.min(flushed, follower.flushed());
             }
         }
         while (!unsafe.isEmpty() && unsafe.element().number <= flushed) {
             Mark mark = unsafe.remove();
+            assert mark.number == safe + 1 && mark.position >= safePosition : "marks become safe in order";
+            assert isFlushedEverywhere(mark) : "a mark is safe only when the leader and all awaited followers have it";
             safe = mark.number;
             safePosition = mark.position;
             shared.counters.commits.increment();
@@ -121,6 +129,14 @@ final class Safety {
             leadership.log().safe(mark.position);
             mark.waiting.forEach(Runnable::run);
         }
+    }
+
+    private boolean isFlushedEverywhere(Mark mark) {
+        boolean isFlushed = flushedHere >= mark.number;
+        for (FollowerSession follower : leadership.sessions()) {
+            isFlushed &= !follower.isAwaited() || follower.flushed() >= mark.number;
+        }
+        return isFlushed;
     }
 
     /** Whether the queue waits for something to become safe. */
@@ -145,7 +161,8 @@ final class Safety {
         return bytes;
     }
 
-    @Nullable Mark oldestUnsafe() {
+    @Nullable
+    Mark oldestUnsafe() {
         return unsafe.peek();
     }
 
