@@ -69,10 +69,11 @@ public record EffectivePolicy(
         return users instanceof Long a && operators instanceof Long b ? tighter(key, a, b) : operators;
     }
 
-    /** A negative bound is none, as is a bucket prefetch or timeout of 0. A number of replicas is a lower bound. */
+    /** A negative bound is none, as is a bucket prefetch or timeout of 0. Numbers of replicas and minimum delays are lower bounds. */
     static long tighter(String key, long a, long b) {
         long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || key.equals(RingOrdering.TIMEOUT) ? 1 : 0;
-        return a < lowest || b < lowest || key.equals(GroupSize.POLICY_KEY) ? Math.max(a, b) : Math.min(a, b);
+        boolean isFloor = key.equals(GroupSize.POLICY_KEY) || QueueOption.of(key) == QueueOption.RETRY_MIN;
+        return a < lowest || b < lowest || isFloor ? Math.max(a, b) : Math.min(a, b);
     }
 
     @Nullable Long number(String key) {

@@ -16,14 +16,22 @@ final class RetryArguments {
         RetrySettings.Type type = QueueOption.RETRY_TYPE.value(arguments, policy) instanceof String word
                 ? RetrySettings.Type.valueOf(word.toUpperCase(Locale.ROOT))
                 : RetrySettings.Type.DISABLED;
-        long min = QueueOption.RETRY_MIN.value(arguments, policy) instanceof Long millis ? millis : 0;
+        long floor = operatorsFloor(policy);
+        long min = Math.max(floor, QueueOption.RETRY_MIN.value(arguments, policy) instanceof Long millis ? millis : 0);
         double multiplier = QueueOption.RETRY_MULTIPLIER.value(arguments, policy) instanceof Double factor
                 ? factor
                 : RetrySettings.LINEAR;
         long defaultMax = multiplier == RetrySettings.LINEAR ? min : Math.max(min, DEFAULT_EXPONENTIAL_MAX_MILLIS);
-        long max = QueueOption.RETRY_MAX.value(arguments, policy) instanceof Long millis ? millis : defaultMax;
+        long given = QueueOption.RETRY_MAX.value(arguments, policy) instanceof Long millis ? millis : defaultMax;
+        long max = given == 0 ? min : Math.max(given, floor);
         boolean pauses = declared.elastic() && "pause".equals(QueueOption.ON_DELIVERY_LIMIT.value(arguments, policy));
         return new RetrySettings(type, min, max, multiplier, pauses);
+    }
+
+    /** No argument or user policy can set a delay below the minimum of an operator policy. */
+    private static long operatorsFloor(EffectivePolicy policy) {
+        Policy operator = policy.operatorPolicy();
+        return operator != null && operator.definition().get("delayed-retry-min") instanceof Long millis ? millis : 0;
     }
 
     static boolean isMaximumBelowMinimum(QueueRecord queue) {

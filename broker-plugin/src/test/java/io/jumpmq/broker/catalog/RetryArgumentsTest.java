@@ -68,6 +68,24 @@ class RetryArgumentsTest {
     }
 
     @Test
+    void aMaximumOfZeroMeansTheMinimum() {
+        QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-min", 100, "x-delayed-retry-max", 0));
+        assertThat(queue.settings().retry().maxMillis()).isEqualTo(100);
+    }
+
+    @Test
+    void noArgumentOrPolicyGoesBelowAnOperatorsMinimum() {
+        QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-min", 2, "x-delayed-retry-max", 3));
+        catalog.run(policy(Map.of("delayed-retry-min", 1)));
+        catalog.run(new Command.SetPolicy(
+                CatalogUnderTest.V,
+                Policy.of("floor", "", Policy.Target.QUEUES, 0, Map.of("delayed-retry-min", 5_000), true)));
+
+        assertThat(queue.policy().definition()).containsEntry("delayed-retry-min", 5_000L);
+        assertThat(queue.settings().retry().delayMillis(1, 0)).isEqualTo(5_000);
+    }
+
+    @Test
     void aMaximumBelowTheMinimumIsReported() {
         QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 1_000));
         assertThat(IgnoredSettings.of(queue)).isEmpty();
