@@ -77,6 +77,33 @@ class StuckKeysTest extends KeyScenario {
         awaitProcessed("2", "3", "poison");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ack_requeue_true", "reject_requeue_true"})
+    void aLookAtAMessageDoesNotParkItsKey(String mode) throws Exception {
+        declareRetrying("quorum");
+        publish("", "work", Map.of("customer", "k"), "1", "2");
+        await().until(() -> channel.messageCount("work") == 2);
+        api.post("queues/%2F/work/get", "{\"count\":1,\"encoding\":\"auto\",\"ackmode\":\"" + mode + "\"}");
+
+        assertThat(api.get(KEYS + "stuck").json().path("total").asInt()).isZero();
+        consume();
+        awaitProcessed("1", "2");
+    }
+
+    @Test
+    void theRowOfANackedKeySaysWhyItNeverReachesTheLimit() throws Exception {
+        declareRetrying("classic");
+        publish("", "work", Map.of("customer", "k"), "1");
+        long tag = await().until(() -> channel.basicGet("work", false), got -> got != null)
+                .getEnvelope()
+                .getDeliveryTag();
+        channel.basicNack(tag, false, true);
+
+        JsonNode row = await().until(() -> api.get(KEYS + "stuck").json().at("/keys/0"), JsonNode::isObject);
+        assertThat(row.path("note").asText()).contains("basic.nack", "delivery limit");
+        assertThat(queues(0, "stuck work")).contains(row.path("note").asText());
+    }
+
     @Test
     void aBinaryKeyIsRetriedAsItIsListed() throws Exception {
         declareRetrying("classic");

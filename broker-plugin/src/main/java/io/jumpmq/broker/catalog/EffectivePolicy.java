@@ -76,7 +76,8 @@ public record EffectivePolicy(
         return a < lowest || b < lowest || isFloor ? Math.max(a, b) : Math.min(a, b);
     }
 
-    @Nullable Long number(String key) {
+    @Nullable
+    Long number(String key) {
         return (Long) read(key);
     }
 

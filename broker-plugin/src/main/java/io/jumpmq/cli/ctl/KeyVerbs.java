@@ -8,6 +8,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.QueuesCommand.Entry;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The verbs of {@code jumpmq queues} for stuck keys and dead letters. */
@@ -55,7 +56,11 @@ final class KeyVerbs {
         int total = stuck.path("total").asInt();
         command.banner(command.line("Stuck keys: %,d", total)
                 + (total > rows.size() ? command.line("; these %,d are the oldest", rows.size()) : ""));
-        command.print(Rows.of(STUCK_COLUMNS, rows));
+        List<String> columns = new ArrayList<>(STUCK_COLUMNS);
+        if (rows.stream().anyMatch(row -> row.hasNonNull("note"))) {
+            columns.add("note");
+        }
+        command.print(Rows.of(columns, rows));
     }
 
     /** A binary key is shown as the other verbs take it. */

@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /queues/VHOST/NAME/keys}: lists stuck keys, and retries, pauses, resumes and skips one. */
 final class KeyResources {
+    private static final String UNCOUNTED =
+            "Does not count towards a delivery limit: it was released, or, with delayed retry,"
+                    + " requeued by basic.nack or a consumer timeout. basic.reject counts.";
+
     private static final String KEYS = "/queues/{vhost}/{name}/keys/";
     private static final int MAX_LISTED = 1_000;
 
@@ -76,6 +80,7 @@ final class KeyResources {
         map.put("holder", key.holder());
         map.put("messages_waiting", key.waiting());
         map.put("messages_waiting_at_most", key.waitingAtMost());
+        map.put("note", key.isUncounted() ? UNCOUNTED : null);
         return map;
     }
 

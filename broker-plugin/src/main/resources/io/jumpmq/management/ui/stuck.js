@@ -17,6 +17,11 @@ function keyName({ key, hex }) {
     return key === "" ? "(none)" : h("bdi", null, h("code", null, key));
 }
 
+function state(row) {
+    const color = row.state === "paused" ? "change" : "bad";
+    return [badge(row.state, color), row.note && h("div", { class: "muted" }, h("small", null, row.note))];
+}
+
 /** Takes the place of a queue's green state. */
 export function stuckBadge(keys) {
     return keys > 0 && badge(counted(keys, "stuck key"), "bad");
@@ -91,7 +96,7 @@ export class StuckKeys {
     #columns() {
         return [
             { title: "Key", cell: keyName },
-            { title: "State", cell: row => badge(row.state, row.state === "paused" ? "change" : "bad") },
+            { title: "State", cell: state },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
             { title: "Attempts", numeric: true, minor: true, cell: row => count(row.attempts) },
             { title: "Next attempt", numeric: true, minor: true, cell: row => duration(row.next_attempt_milliseconds) },
