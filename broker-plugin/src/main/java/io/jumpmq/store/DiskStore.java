@@ -13,6 +13,7 @@ import io.jumpmq.store.catalog.LocalCatalogLog;
 import io.jumpmq.store.catalog.LostDataMark;
 import io.jumpmq.store.disk.DirectoryGuard;
 import io.jumpmq.store.disk.DiskStalls;
+import io.jumpmq.store.disk.FailStopDisk;
 import io.jumpmq.store.disk.MeasuredDisk;
 import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.DamageHandler;
@@ -90,11 +91,12 @@ public final class DiskStore {
         this.onFailure = onFailure;
         StoreFailure failure = new StoreFailure(this::failed);
         DiskCounters counters = new DiskCounters();
-        StoreDisks disks = unmeasured.map((name, disk) -> new MeasuredDisk(stalls.watch(disk), counters));
+        StoreDisks disks =
+                unmeasured.map((name, disk) -> new FailStopDisk(new MeasuredDisk(stalls.watch(disk), counters)));
         long segmentBytes = environment.segmentBytes;
         LongSupplier nanoTime = environment.nanoTime;
-        SegmentFiles files =
-                new SegmentFiles(disks.messages(), segmentBytes, environment.workers.apply("files", failure), nanoTime);
+        SegmentFiles files = new SegmentFiles(
+                disks.messages(), segmentBytes, environment.workers.apply("files", failure), failure, nanoTime);
 
         found = StoreRecovery.read(disks, files, segmentBytes, DamageHandler.REFUSED);
         Incarnation last = found.catalog().incarnation();

@@ -22,6 +22,7 @@ class BrokerOnDiskTest {
     private static void run(Seeds seeds) {
         seeds.run(BrokerStory::new, counts -> {
             assertThat(counts.of("refused damage")).isBetween(1L, counts.of("starts"));
+            assertThat(counts.of("restarts after a failed flush")).isPositive();
             assertThat(counts.of("confirmed copies")).isGreaterThan(counts.of("operations") / 10);
         });
     }

@@ -145,7 +145,8 @@ final class BrokerStory extends Story {
         /** For so long an alarm may have kept it from its queue, where its time begins. */
         long heldMillis;
 
-        @Nullable Client holder;
+        @Nullable
+        Client holder;
 
         Copy(Kind queue, String name, boolean persistent, long expiresAtMillis) {
             this.queue = queue;
@@ -213,6 +214,9 @@ final class BrokerStory extends Story {
             startedClean = false;
             int fails = random.nextInt(4) == 0 ? random.nextInt(400) : Integer.MAX_VALUE;
             messageDisk.failAfter(fails);
+            if (random.nextInt(3) == 0) {
+                (random.nextInt(4) == 0 ? catalogDisk : messageDisk).failOneFlush(random.nextInt(20));
+            }
             int length = 20 + random.nextInt(500);
             for (int i = 0; i < length && !node.isBroken(); i++) {
                 operate();
@@ -258,6 +262,12 @@ final class BrokerStory extends Story {
     }
 
     private void powerLoss() {
+        if ((catalogDisk.hasFired() || messageDisk.hasFired()) && random.nextInt(4) > 0) {
+            counts.add("restarts after a failed flush"); // Without a reboot, as a service manager does it.
+            catalogDisk = catalogDisk.kill();
+            messageDisk = messageDisk.kill();
+            return;
+        }
         catalogDisk = random.nextInt(4) == 0 ? catalogDisk.kill() : catalogDisk.crash(random);
         messageDisk = random.nextInt(4) == 0 ? messageDisk.kill() : messageDisk.crash(random);
     }
@@ -624,7 +634,8 @@ final class BrokerStory extends Story {
 
         final PublishersOrder firstDeliveries = new PublishersOrder();
 
-        @Nullable Set<Copy> drained;
+        @Nullable
+        Set<Copy> drained;
 
         int emptied;
         int acknowledgements;

@@ -71,7 +71,8 @@ class DiskFaultsTest {
         private Phase phase = Phase.START;
 
         /** When something went wrong first. */
-        @Nullable Phase wrong;
+        @Nullable
+        Phase wrong;
 
         private @Nullable SimulatedNode node;
 
@@ -241,8 +242,17 @@ class DiskFaultsTest {
             if (more) {
                 Objects.requireNonNull(outcomes.get(Objects.requireNonNull(life.wrong)))
                         .add(outcome);
-                check(life.catalogDisk.kill(), life.messageDisk.kill(), ledger, what + ", killed");
+                SimulatedDisk catalogDisk = life.catalogDisk.kill();
+                SimulatedDisk messageDisk = life.messageDisk.kill();
+                check(catalogDisk, messageDisk, ledger, what + ", killed");
                 SplittableRandom random = new SplittableRandom(calls);
+                if (call == Call.FLUSH) {
+                    check(
+                            catalogDisk.crash(random),
+                            messageDisk.crash(random),
+                            ledger,
+                            what + ", restarted, then power lost");
+                }
                 check(
                         life.catalogDisk.crash(random),
                         life.messageDisk.crash(random),

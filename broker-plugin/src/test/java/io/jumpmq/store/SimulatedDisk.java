@@ -1,12 +1,16 @@
 package io.jumpmq.store;
 
 import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.FlushFailedException;
 import io.jumpmq.store.disk.NotWrittenException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
@@ -15,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A disk in memory. Of what was written and not flushed, a {@linkplain #crash crash} keeps any part: each sector of each
  * write, or not. It can be made to fail at the n-th call that changes something, or at the n-th call of a kind.
+ *
+ * <p>It has a page cache that behaves as Linux's does. A flush that fails marks the unwritten bytes as clean: they can still be read,
+ * and the next flush succeeds without writing them. The cache {@linkplain #kill outlives the process}.
  */
 public final class SimulatedDisk implements Disk {
     private static final int SECTOR = 512;
@@ -35,9 +42,9 @@ public final class SimulatedDisk implements Disk {
 
     /** What may go wrong with one. */
     public enum Fault {
-        /** It does nothing and says so. */
+        /** It does nothing and says so. A flush gives up the bytes that it should have written. */
         ERROR,
-        /** It says that it failed, and has done it. */
+        /** It says that it failed, and has done it. The name of a created or replaced file is not durable then. */
         LATE_ERROR,
         /** The disk is full, from then on. */
         FULL
@@ -46,6 +53,10 @@ public final class SimulatedDisk implements Disk {
     private record Planned(Call call, Fault fault, boolean forever) {}
 
     private final TreeMap<String, Content> files = new TreeMap<>();
+
+    /** What the names held whose directory flush has failed; a crash may bring that back. */
+    private final Map<String, Optional<Content>> unflushedNames = new HashMap<>();
+
     private long room = Long.MAX_VALUE / 2;
     private int callsUntilFailure = Integer.MAX_VALUE;
     private int changes;
@@ -62,15 +73,40 @@ public final class SimulatedDisk implements Disk {
         final SparseBytes durable;
         final List<long[]> unflushed = new ArrayList<>();
 
+        /** The ranges that a failed flush has marked as clean. */
+        final List<long[]> givenUp = new ArrayList<>();
+
         Content(SparseBytes now) {
+            this(now, now.copy());
+        }
+
+        private Content(SparseBytes now, SparseBytes durable) {
             this.now = now;
-            this.durable = now.copy();
+            this.durable = durable;
+        }
+
+        Content copy() {
+            Content copy = new Content(now.copy(), durable.copy());
+            copy.unflushed.addAll(unflushed);
+            copy.givenUp.addAll(givenUp);
+            return copy;
         }
     }
 
     /** Fails with an error at that call that changes something, and ever after. */
     public synchronized void failAfter(int calls) {
         callsUntilFailure = calls;
+    }
+
+    /** One flush fails, after so many that succeed. All later calls succeed again. */
+    public void failOneFlush(int flushes) {
+        plan(Call.FLUSH, flushes, Fault.ERROR, false);
+    }
+
+    /** Cancels the failures that have not happened yet. */
+    synchronized void heal() {
+        callsUntilFailure = Integer.MAX_VALUE;
+        planned = null;
     }
 
     /** Whether it fails ever after. */
@@ -94,7 +130,7 @@ public final class SimulatedDisk implements Disk {
         flushNanos = nanos;
     }
 
-    /** From now on what is written stays unflushed, and flushing fails. */
+    /** From now on every flush fails. */
     synchronized void failFlushes() {
         flushesFail = true;
     }
@@ -116,7 +152,11 @@ public final class SimulatedDisk implements Disk {
     /** The disk as it is found after a power loss in this moment. */
     public synchronized SimulatedDisk crash(SplittableRandom random) {
         SimulatedDisk after = new SimulatedDisk();
-        files.forEach((name, content) -> {
+        TreeMap<String, Content> named = new TreeMap<>(files);
+        if (!unflushedNames.isEmpty() && random.nextBoolean()) {
+            unflushedNames.forEach((name, before) -> named.compute(name, (unused, now) -> before.orElse(null)));
+        }
+        named.forEach((name, content) -> {
             SparseBytes found = content.durable.copy();
             found.resize(content.now.length());
             for (long[] write : content.unflushed) {
@@ -132,11 +172,22 @@ public final class SimulatedDisk implements Disk {
         return after;
     }
 
-    /** The disk as a killed process leaves it: all that was written is there. */
+    /** The disk as a killed process leaves it: all that was written can be read, and is no more durable than before. */
     public synchronized SimulatedDisk kill() {
         SimulatedDisk after = new SimulatedDisk();
-        files.forEach((name, content) -> after.files.put(name, new Content(content.now.copy())));
+        files.forEach((name, content) -> after.files.put(name, content.copy()));
+        after.unflushedNames.putAll(unflushedNames);
         return after;
+    }
+
+    /** Drops the clean pages from the cache, so that the bytes that a failed flush gave up can no longer be read. */
+    synchronized void evictCache() {
+        for (Content content : files.values()) {
+            for (long[] range : content.givenUp) {
+                content.now.copyFrom(content.durable, (int) range[0], (int) Math.min(range[1], content.now.length()));
+            }
+            content.givenUp.clear();
+        }
     }
 
     /** Only what was flushed: the least that a power loss leaves. Files end where nothing was written, to be read faster. */
@@ -224,9 +275,18 @@ public final class SimulatedDisk implements Disk {
         SparseBytes bytes = new SparseBytes();
         bytes.write(head, 0);
         bytes.resize((int) size);
-        files.put(name, new Content(bytes));
-        end(late, Call.CREATE);
+        put(name, bytes, late);
         return open(name);
+    }
+
+    /** Renames a flushed file into place, and flushes the directory. */
+    private void put(String name, SparseBytes bytes, boolean flushFails) throws IOException {
+        Content before = files.put(name, new Content(bytes));
+        if (flushFails) {
+            unflushedNames.putIfAbsent(name, Optional.ofNullable(before));
+            throw new FlushFailedException("simulated failure to flush the directory", new IOException());
+        }
+        unflushedNames.clear();
     }
 
     private long length(String name) {
@@ -250,6 +310,7 @@ public final class SimulatedDisk implements Disk {
         boolean late = begin(Call.DELETE);
         room += length(name);
         files.remove(name);
+        unflushedNames.remove(name);
         end(late, Call.DELETE);
     }
 
@@ -260,8 +321,7 @@ public final class SimulatedDisk implements Disk {
         take(from.remaining() - length(name));
         SparseBytes bytes = new SparseBytes();
         bytes.write(from, 0);
-        files.put(name, new Content(bytes));
-        end(late, Call.REPLACE);
+        put(name, bytes, late);
     }
 
     @Override
@@ -321,20 +381,30 @@ public final class SimulatedDisk implements Disk {
         public void flush() throws IOException {
             LockSupport.parkNanos(flushNanos);
             synchronized (SimulatedDisk.this) {
-                change();
                 if (closed) {
                     throw new IOException(name + " is closed");
                 }
-                if (flushesFail) {
-                    throw new IOException("simulated failure to flush");
-                }
-                boolean late = begin(Call.FLUSH);
+                boolean late = beginFlush();
                 content.durable.resize(content.now.length());
                 for (long[] write : content.unflushed) {
                     content.durable.copyFrom(content.now, (int) write[0], (int) write[1]);
                 }
                 content.unflushed.clear();
                 SimulatedDisk.end(late, Call.FLUSH);
+            }
+        }
+
+        private boolean beginFlush() throws IOException {
+            try {
+                change();
+                if (flushesFail) {
+                    throw new IOException("simulated failure to flush");
+                }
+                return begin(Call.FLUSH);
+            } catch (IOException e) {
+                content.givenUp.addAll(content.unflushed);
+                content.unflushed.clear();
+                throw e;
             }
         }
 
@@ -346,7 +416,9 @@ public final class SimulatedDisk implements Disk {
                 room += content.now.length() - size;
                 content.now.resize((int) size);
                 content.durable.resize((int) size);
-                content.unflushed.removeIf(write -> write[1] > size);
+                content.unflushed.replaceAll(write -> new long[] {write[0], Math.min(write[1], size)});
+                content.unflushed.removeIf(write -> write[0] >= size);
+                content.givenUp.removeIf(write -> write[0] >= size);
                 SimulatedDisk.end(late, Call.TRUNCATE);
             }
         }

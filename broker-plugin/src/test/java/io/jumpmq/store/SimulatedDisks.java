@@ -140,9 +140,15 @@ public final class SimulatedDisks {
         return limited;
     }
 
-    /** One of the next writes or flushes of the catalog or the consensus log fails, and all after it. */
+    /** One of the next writes or flushes of the catalog or the consensus log fails, and all after it; or only one flush does. */
     public void failSoon(SplittableRandom random) {
-        (random.nextInt(3) == 0 ? catalog : consensus).failAfter(random.nextInt(12));
+        SimulatedDisk disk = random.nextInt(3) == 0 ? catalog : consensus;
+        int calls = random.nextInt(24);
+        if (calls < 12) {
+            disk.failAfter(calls);
+        } else {
+            disk.failOneFlush(calls % 6);
+        }
     }
 
     /** Whether it has come to that. */
@@ -153,8 +159,8 @@ public final class SimulatedDisks {
     /** There is room, and what was to fail does not. */
     public void heal() {
         room(UNLIMITED);
-        catalog.failAfter(Integer.MAX_VALUE);
-        consensus.failAfter(Integer.MAX_VALUE);
+        catalog.heal();
+        consensus.heal();
     }
 
     /** What is there after the process was killed, or the power went. */

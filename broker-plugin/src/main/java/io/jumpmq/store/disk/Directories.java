@@ -3,6 +3,7 @@ package io.jumpmq.store.disk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -35,6 +36,15 @@ final class Directories {
         return directory;
     }
 
+    /** As {@link #create}, for a directory in the data directory, whose flush must succeed. */
+    static void createInStore(Path directory) throws IOException {
+        if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
+            flushEntry(directory);
+        } else {
+            create(directory);
+        }
+    }
+
     private static void flushEntry(Path directory) throws IOException {
         Path parent = directory.toRealPath().getParent();
         if (parent != null && isPosix(parent)) {
@@ -58,7 +68,11 @@ final class Directories {
 
     private static void flush(Path path, StandardOpenOption access) throws IOException {
         try (FileChannel channel = FileChannel.open(path, access)) {
-            channel.force(true);
+            try {
+                channel.force(true);
+            } catch (IOException e) {
+                throw new FlushFailedException(FileFailure.text(path, "flushed", e), e);
+            }
         }
     }
 }

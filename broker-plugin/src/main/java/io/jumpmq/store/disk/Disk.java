@@ -21,6 +21,8 @@ public interface Disk {
     /**
      * Makes a file of zeros, with its space really taken, and makes it durable under its name with {@code head} in it: there
      * is the whole of it or nothing.
+     *
+     * @throws FlushFailedException when the directory cannot be flushed; so do {@link #recycle} and {@link #replace}
      */
     File create(String name, long size, ByteBuffer head) throws IOException;
 
@@ -69,7 +71,7 @@ public interface Disk {
             }
         }
 
-        /** Returns when everything written so far is durable. */
+        /** Returns when everything written so far is durable, provided that no flush has failed: see {@link FailStopDisk}. */
         void flush() throws IOException;
 
         void truncate(long size) throws IOException;

@@ -54,7 +54,7 @@ public final class FileDisk implements Disk {
 
     private void make() throws IOException {
         try {
-            Directories.create(directory);
+            Directories.createInStore(directory);
             isMissing = false;
         } catch (IOException e) {
             throw FileFailure.of(directory, "created", e);

@@ -12,9 +12,9 @@ import java.nio.file.Path;
 public final class FileFailure {
     private FileFailure() {}
 
-    /** Such as "/data/lock cannot be opened: permission denied for user 'nobody'". */
+    /** Such as "/data/lock cannot be opened: permission denied for user 'nobody'". A failed flush names its file already. */
     public static IOException of(Path file, String deed, IOException cause) {
-        return new IOException(text(file, deed, cause), cause);
+        return cause instanceof FlushFailedException ? cause : new IOException(text(file, deed, cause), cause);
     }
 
     static String text(Path file, String deed, IOException cause) {

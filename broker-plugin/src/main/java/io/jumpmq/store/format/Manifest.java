@@ -43,6 +43,20 @@ public record Manifest(long first, long last, long snapshotBytes) {
     }
 
     /**
+     * Writes the manifest again as it reads now. A start calls this before it deletes the files that the manifest does not name: the
+     * last process may have left the manifest only in the page cache.
+     */
+    public static void rewrite(Disk disk) throws IOException {
+        Manifest found = read(disk);
+        DualSlotFile file = open(disk);
+        try {
+            found.write(file);
+        } finally {
+            file.close();
+        }
+    }
+
+    /**
      * Reads it.
      *
      * @throws DamagedException when it is not as it was written

@@ -1,7 +1,9 @@
 package io.jumpmq.store.messages;
 
 import io.jumpmq.store.disk.Disk;
+import io.jumpmq.store.disk.FlushFailedException;
 import io.jumpmq.store.disk.NotWrittenException;
+import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.Segment;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -31,6 +33,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private final long segmentBytes;
     private volatile @Nullable Ready ready;
     private final ExecutorService chores;
+    private final StoreFailure failure;
     private final LongSupplier nanoTime;
     private long lastTaken;
     private volatile long takenNanos;
@@ -53,12 +56,15 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
      * Files for segments.
      *
      * @param chores does one thing at a time
+     * @param failure receives a failed flush, the only error of a chore that is not retried
      * @param nanoTime as {@link System#nanoTime}
      */
-    public SegmentFiles(Disk disk, long segmentBytes, ExecutorService chores, LongSupplier nanoTime) {
+    public SegmentFiles(
+            Disk disk, long segmentBytes, ExecutorService chores, StoreFailure failure, LongSupplier nanoTime) {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
         this.chores = chores;
+        this.failure = failure;
         this.nanoTime = nanoTime;
     }
 
@@ -116,6 +122,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         chores.execute(() -> {
             try {
                 prepare(size);
+            } catch (FlushFailedException e) {
+                failure.fail(e);
             } catch (IOException e) {
                 if (!noRoom) {
                     LOG.warn("Cannot create the next message segment; publishers are blocked: {}", e.getMessage());
@@ -165,6 +173,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         chores.execute(() -> {
             try {
                 chore.run();
+            } catch (FlushFailedException e) {
+                failure.fail(e);
             } catch (IOException e) {
                 LOG.warn("A background operation on a store file failed: {}", e.getMessage());
             }
@@ -186,6 +196,8 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
                 inOrder.remove();
             }
             orderIsStuck = false;
+        } catch (FlushFailedException e) {
+            failure.fail(e);
         } catch (IOException e) {
             if (!orderIsStuck) {
                 LOG.warn("Cannot reclaim disk space; will retry: {}", e.getMessage());

@@ -22,6 +22,8 @@ import java.util.stream.LongStream;
  * an inspection see the same.
  */
 public final class SegmentRecovery {
+    private static final int COPY_BYTES = 1 << 20;
+
     private final Disk disk;
     private final List<String> names;
     private final DamageHandler damage;
@@ -35,6 +37,9 @@ public final class SegmentRecovery {
     private boolean isNew;
     private boolean isAdopted;
     private Watermark flushed = Watermark.NOTHING;
+
+    /** The offset of the first record of the last segment that the watermark does not cover. */
+    private long tailStart = Segment.HEAD_BYTES;
 
     private SegmentRecovery(Disk disk, MessageSegments log, DamageHandler damage) throws IOException {
         this.disk = disk;
@@ -236,6 +241,9 @@ public final class SegmentRecovery {
             while (scan.next()) {
                 log.index().stoppedInOrder(scan.type() == Records.STOPPED);
                 filling.record(scan);
+                if (isLast && scan.nextOffset() <= min) {
+                    tailStart = scan.nextOffset();
+                }
             }
             boolean isEnd = scan.offset() >= min && (hasEnd || !scan.isMoreKnownFlushed());
             if (isEnd) {
@@ -258,6 +266,9 @@ public final class SegmentRecovery {
      */
     void settle() throws IOException {
         adopt();
+        if (!unused.isEmpty()) {
+            Manifest.rewrite(disk);
+        }
         for (String name : unused) {
             disk.delete(name + SegmentSummary.SUFFIX);
             disk.delete(name);
@@ -266,9 +277,36 @@ public final class SegmentRecovery {
             Segment last = found.get(found.size() - 1);
             last.file.truncate(last.end);
             last.capacity = last.end;
-            last.file.flush();
+            flushTail();
         }
         found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
+    }
+
+    /**
+     * Makes the records behind the watermark durable, in a last segment that is not damaged. A flush alone would not: after a failed
+     * flush, Linux keeps the unwritten pages in its cache as if they were clean. So they are written again.
+     */
+    public void flushTail() throws IOException {
+        Segment last = found.get(found.size() - 1);
+        long end = Math.min(last.end, last.file.size());
+        ByteBuffer part = ByteBuffer.allocate((int) Math.max(0, Math.min(COPY_BYTES, end - tailStart)));
+        for (long at = tailStart; at < end; at += part.limit()) {
+            last.file.read(part.clear().limit((int) Math.min(part.capacity(), end - at)), at);
+            last.file.write(part.flip(), at);
+        }
+        last.file.flush();
+        requireTail(last, end);
+    }
+
+    /** The cache may have dropped such pages between the first read and the copy. */
+    private void requireTail(Segment last, long end) throws IOException {
+        SegmentScan scan = new SegmentScan(last.file, last.number, tailStart, end);
+        while (scan.nextOffset() < end) {
+            if (!scan.next()) {
+                throw new IOException("messages/" + last.file.name() + " changed at offset " + scan.offset()
+                        + " while it was being recovered, as it can after a disk error; try again");
+            }
+        }
     }
 
     /** Writes the manifest of a new log, or of one in format 1. */

@@ -126,6 +126,8 @@ public final class DiskRaftStore implements RaftStore {
         if (found.isNew()) {
             Watermark.NOTHING.create(disk);
             new Manifest(0, 0, 0).create(disk);
+        } else {
+            Manifest.rewrite(disk);
         }
         deleteAllBut(found.generation, disk);
         found.latest.put(

@@ -117,6 +117,9 @@ final class StoreRepair {
     private void messages(Collection<String> damaged) throws IOException {
         NavigableMap<Long, Segment> segments = new TreeMap<>();
         found.messages().log().segments().all().forEach(segment -> segments.put(segment.number, segment));
+        if (!segments.isEmpty() && !damaged.contains(Segment.name(segments.lastKey()))) {
+            found.messages().flushTail(); // The new watermark will cover it.
+        }
         Set<Long> missing = new HashSet<>();
         damaged.stream()
                 .map(Segment::number)

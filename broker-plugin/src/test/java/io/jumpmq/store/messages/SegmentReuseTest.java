@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.FileDisk;
+import io.jumpmq.store.disk.StoreFailure;
 import io.jumpmq.store.format.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,7 +36,7 @@ class SegmentReuseTest {
     @BeforeEach
     void discardTheFirstSegment() throws IOException {
         disk = new FileDisk(directory);
-        files = new SegmentFiles(disk, SIZE, chores, () -> now);
+        files = new SegmentFiles(disk, SIZE, chores, new StoreFailure(cause -> {}), () -> now);
         content = new byte[2 * SIZE];
         Arrays.fill(content, (byte) 7);
         try (Disk.File first = files.take(1, content.length)) {

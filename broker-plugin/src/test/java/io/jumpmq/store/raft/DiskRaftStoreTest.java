@@ -27,6 +27,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node has voted for and agreed to, in its files. The engine's simulator sees to what a loss of power may do. */
 class DiskRaftStoreTest {
@@ -281,6 +283,37 @@ class DiskRaftStoreTest {
             size += disk.content(name).length;
         }
         assertThat(size).isLessThan(20_000);
+    }
+
+    /** The flush of the entries, of the snapshot's file or of its manifest fails; the power fails at each step of the next start. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void aStartAfterAFailedFlushReliesOnNothingThatIsOnlyInThePageCache(int flushes) throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        DiskRaftStore store = begun(disk);
+        vote(store, 7);
+        disk.failOneFlush(flushes);
+        assertThatThrownBy(() -> {
+                    append(store, 1, 10, 30);
+                    snapshot(store, 5, 100);
+                })
+                .hasMessageContaining("simulated");
+
+        for (int calls = 0; ; calls++) {
+            SimulatedDisk restarted = disk.kill();
+            restarted.failAfter(calls);
+            String started;
+            try {
+                started = restored(restarted);
+            } catch (IOException e) {
+                assertThat(e).hasMessageContaining("simulated");
+                assertThat(restored(restarted.crash(new SplittableRandom(calls))))
+                        .startsWith("true7");
+                continue;
+            }
+            assertThat(restored(restarted.crash(new SplittableRandom(calls)))).isEqualTo(started);
+            return;
+        }
     }
 
     @Test

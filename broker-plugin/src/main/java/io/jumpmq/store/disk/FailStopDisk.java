@@ -1,0 +1,136 @@
+package io.jumpmq.store.disk;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets no flush in a directory succeed after one has failed, whichever file, descriptor or thread it uses.
+ *
+ * <p>Linux reports a failed write-back once, and then treats the unwritten pages as clean. A later flush therefore succeeds without
+ * writing them, and so does one that runs at the same time as the flush that receives the error. So the first failure is kept, and a
+ * flush returns only when the other running flushes of its file have ended too.
+ */
+public final class FailStopDisk extends ForwardingDisk {
+    private static final class Flush {
+        final String file;
+        boolean hasEnded;
+
+        Flush(String file) {
+            this.file = file;
+        }
+    }
+
+    /** Held during the calls that flush the directory itself, which take turns. */
+    private final Object names = new Object();
+
+    // Guarded by this.
+    private final List<Flush> running = new ArrayList<>();
+    private @Nullable IOException failure;
+
+    public FailStopDisk(Disk disk) {
+        super(disk);
+    }
+
+    @Override
+    public File create(String name, long size, ByteBuffer head) throws IOException {
+        synchronized (names) {
+            check();
+            try {
+                return guard(super.create(name, size, head));
+            } catch (FlushFailedException e) {
+                throw fail(e);
+            }
+        }
+    }
+
+    @Override
+    public File open(String name) throws IOException {
+        return guard(super.open(name));
+    }
+
+    @Override
+    public void recycle(String name, String next) throws IOException {
+        synchronized (names) {
+            check();
+            try {
+                super.recycle(name, next);
+            } catch (FlushFailedException e) {
+                throw fail(e);
+            }
+        }
+    }
+
+    @Override
+    public void replace(String name, ByteBuffer content) throws IOException {
+        synchronized (names) {
+            check();
+            try {
+                super.replace(name, content);
+            } catch (FlushFailedException e) {
+                throw fail(e);
+            }
+        }
+    }
+
+    private File guard(File file) {
+        String name = file.name();
+        return new ForwardingFile(file) {
+            @Override
+            public void flush() throws IOException {
+                Flush flush = begin(name);
+                try {
+                    super.flush();
+                } catch (IOException e) {
+                    throw fail(e);
+                } finally {
+                    end(flush);
+                }
+                awaitRunning(name);
+            }
+        };
+    }
+
+    private synchronized Flush begin(String file) throws FlushFailedException {
+        check();
+        Flush flush = new Flush(file);
+        running.add(flush);
+        return flush;
+    }
+
+    private synchronized void end(Flush flush) {
+        flush.hasEnded = true;
+        running.remove(flush);
+        notifyAll();
+    }
+
+    /** One of them may have taken this flush's error. Flushes that begin from now on cannot have, and are not awaited. */
+    private synchronized void awaitRunning(String file) throws IOException {
+        try {
+            for (Flush other : List.copyOf(running)) {
+                while (other.file.equals(file) && !other.hasEnded) {
+                    wait();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted during a flush of " + file);
+        }
+        check();
+    }
+
+    private synchronized FlushFailedException fail(IOException cause) {
+        failure = Objects.requireNonNullElse(failure, cause);
+        return new FlushFailedException(String.valueOf(cause.getMessage()), cause);
+    }
+
+    private synchronized void check() throws FlushFailedException {
+        if (failure != null) {
+            throw fail(failure);
+        }
+    }
+}
