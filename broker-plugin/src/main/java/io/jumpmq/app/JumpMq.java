@@ -168,16 +168,21 @@ public final class JumpMq implements AutoCloseable {
         boolean proxyProtocol;
         final List<byte[]> definitions = new ArrayList<>();
 
-        @Nullable ClusterSettings cluster;
+        @Nullable
+        ClusterSettings cluster;
 
         /** Null unless it is a router. */
-        @Nullable String routerRegion;
+        @Nullable
+        String routerRegion;
 
-        @Nullable Path dataDirectory;
+        @Nullable
+        Path dataDirectory;
 
-        @Nullable Path pluginsDirectory;
+        @Nullable
+        Path pluginsDirectory;
 
-        @Nullable LocalLoginFiles localLogin;
+        @Nullable
+        LocalLoginFiles localLogin;
 
         StoreSettings storeSettings = StoreSettings.DEFAULT;
         Consumer<Throwable> onStoreFailure = failure -> {};
@@ -241,8 +246,8 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * How much memory all connections together may take for messages that are half sent, uncommitted or unread; an eighth of
-         * the heap by default. Five eighths of it are the most for one connection, and so for one message.
+         * How much memory all connections together may take for output that clients have not read; an eighth of the heap by
+         * default. Partly received and uncommitted messages may take twice as much, and those of one connection five eighths of it.
          */
         public Builder connectionMemory(long bytes) {
             connectionMemoryBytes = bytes;

@@ -23,6 +23,14 @@ public interface Connection {
      */
     boolean isPaused();
 
+    /**
+     * Whether the client has sent more than heartbeats in the last second, or waits for memory to do so. A client with a blocking
+     * socket cannot read meanwhile.
+     */
+    default boolean isClientSending() {
+        return false;
+    }
+
     /** The socket takes more again. */
     void onWritable();
 
@@ -39,5 +47,6 @@ public interface Connection {
     void onClosed();
 
     /** For operators; null when it is not open. */
-    @Nullable ConnectionInfo describe(ConnectionInfo.Socket socket);
+    @Nullable
+    ConnectionInfo describe(ConnectionInfo.Socket socket);
 }

@@ -1,24 +1,47 @@
 package io.jumpmq.session;
 
+import io.jumpmq.broker.flow.BufferPool;
 import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import org.jspecify.annotations.Nullable;
 
-/** One connection's buffers: message contents, partial frames and unwritten output. */
+/** One connection's buffers, as accounts with the node's pools for input and output. */
 public final class HeldMemory {
-    private final ConnectionMemory all;
-    private final ConnectionMemory.Share share;
+    /** What one read from the socket may add. */
+    private static final int READ_BYTES = 64 << 10;
 
-    /** Partial messages, uncommitted messages, and deliveries that wait to be written. */
+    private final ConnectionMemory all;
+    private final BufferPool.Account input;
+    private final BufferPool.Account output;
+
+    /** Partial and uncommitted messages. */
     private long contentBytes;
 
     /** Partial frames. */
     private int unreadBytes;
 
+    /** The input memory that the connection waits for; 0 if it does not wait. */
+    private long wantedBytes;
+
+    /** Granted after a wait and not filled yet. It counts as used, so that one release does not admit all waiting connections. */
+    private long reservedBytes;
+
+    /** The input's size at the last {@link #report}. */
+    private long reportedInputBytes;
+
+    /** Deliveries that wait to be written. */
+    private long keptBytes;
+
+    private long unwrittenBytes;
+
     public HeldMemory(ConnectionMemory all) {
         this.all = all;
-        this.share = all.open();
+        this.input = all.input().open();
+        this.output = all.output().open();
     }
+
+    // Input.
 
     /** The most that one connection may hold. */
     public long maxBytes() {
@@ -39,68 +62,139 @@ public final class HeldMemory {
                             + " bytes of memory, more than the limit of " + max + " per connection");
         }
         contentBytes += bytes;
+        if (bytes < 0) {
+            wantedBytes = 0;
+            reservedBytes = 0;
+        } else {
+            reservedBytes = Math.max(0, reservedBytes - bytes);
+        }
+        if (bytes > READ_BYTES) {
+            input.hold(inputBytes()); // At once, because other loops may ask while this one allocates.
+        }
     }
+
+    /** Whether there is memory for the rest of a message. If not, the socket is not read again until there is. */
+    public boolean mayReceive(long restBytes) {
+        long more = restBytes - reservedBytes;
+        boolean may = more <= 0 || input.mayTake(inputBytes() - input.bytes() + more);
+        wantedBytes = may ? 0 : more;
+        return may;
+    }
+
+    /** Whether the socket may be read. Filling a buffer that is already counted needs no permission. */
+    boolean mayRead() {
+        if (wantedBytes == 0) {
+            if (!input.exceedsGrant() || input.mayTake(READ_BYTES)) {
+                return true;
+            }
+            wantedBytes = READ_BYTES;
+        }
+        if (!input.mayTake(wantedBytes)) {
+            input.excuse();
+            return false;
+        }
+        reservedBytes += wantedBytes;
+        wantedBytes = 0;
+        input.hold(inputBytes());
+        return true;
+    }
+
+    /** Whether the last answer of {@link #mayRead} was no. */
+    boolean awaitsInputMemory() {
+        return wantedBytes > 0;
+    }
+
+    /** Notes how many bytes were decoded, and how many remain in partial frames. */
+    void decoded(int bytes, int remainingBytes) {
+        input.progressed(bytes);
+        unreadBytes = remainingBytes;
+    }
+
+    /** The broker does not read the connection for another reason than memory. */
+    void excuseInput() {
+        input.excuse();
+    }
+
+    private long inputBytes() {
+        return contentBytes + unreadBytes + reservedBytes;
+    }
+
+    // Output.
 
     /** Counts content that waits to be written; a negative amount releases it. */
     public void keep(long bytes) {
-        contentBytes += bytes;
+        keptBytes += bytes;
     }
 
-    /** Sets the size of the partial frames. */
-    public void unread(int bytes) {
-        unreadBytes = bytes;
+    /** Whether there is memory to write this much. */
+    boolean mayWrite(int bytes) {
+        boolean may = output.mayTake(bytes);
+        if (!may && unwrittenBytes == 0) {
+            output.excuse();
+        }
+        return may;
     }
 
-    /** Reports the usage, and returns whether it has grown while all connections together exceed their limit. */
-    public boolean tell(long unwrittenBytes) {
-        long before = share.bytes();
-        share.hold(contentBytes + unreadBytes + unwrittenBytes);
-        return share.bytes() > before && share.isBeyond();
+    /** Counts a large write at once, because other connections may ask before the next {@link #report}. */
+    void willWrite(int bytes) {
+        if (bytes > READ_BYTES) {
+            output.hold(output.bytes() + bytes);
+        }
     }
 
+    // Both.
+
+    /** Reports the usage. Returns why the connection must be closed, if it has grown beyond a pool's hard limit. */
+    @Nullable
+    String report(long newUnwrittenBytes) {
+        output.progressed(Math.max(0, unwrittenBytes - newUnwrittenBytes));
+        unwrittenBytes = newUnwrittenBytes;
+        boolean hasInputGrown = inputBytes() > reportedInputBytes;
+        boolean hasOutputGrown = keptBytes + unwrittenBytes > output.bytes();
+        reportedInputBytes = inputBytes();
+        input.hold(reportedInputBytes);
+        output.hold(keptBytes + unwrittenBytes);
+        if (hasInputGrown && input.isBeyondLimit()) {
+            return describeInput() + beyond(all.input());
+        }
+        return hasOutputGrown && output.isBeyondLimit() ? describeOutput() + beyond(all.output()) : null;
+    }
+
+    /** Called every second. Returns why the connection must be closed, if it has {@linkplain BufferPool.Account#stalls stalled}. */
+    @Nullable
+    String checkProgress() {
+        if (contentBytes == 0) {
+            reservedBytes = 0;
+        }
+        if (input.stalls()) {
+            return describeInput() + stalled("sent", all.input());
+        }
+        return output.stalls() ? describeOutput() + stalled("read", all.output()) : null;
+    }
+
+    private String describeInput() {
+        return "this connection holds " + input.bytes()
+                + " bytes of memory in partially received or uncommitted messages";
+    }
+
+    private String describeOutput() {
+        return "this connection holds " + output.bytes() + " bytes of memory in output that its client has not read";
+    }
+
+    private static String beyond(BufferPool pool) {
+        return ", and all connections together exceed their limit of " + pool.hardLimitBytes() + " bytes";
+    }
+
+    private static String stalled(String verb, BufferPool pool) {
+        return ", and has " + verb + " less than " + BufferPool.MIN_PROGRESS_BYTES + " bytes in " + pool.stallSeconds()
+                + " s while other connections wait for memory";
+    }
+
+    /** Stops counting the buffers, which the caller is about to free. */
     public void release() {
-        share.hold(0);
-        share.park(0);
-    }
-
-    /** {@link ConnectionMemory.Share#park}. */
-    void park(long bytes) {
-        share.park(bytes);
-    }
-
-    /** {@link ConnectionMemory#mayPark}. */
-    boolean mayPark() {
-        return all.mayPark();
-    }
-
-    /** Whether a buffer may be allocated in advance. Unreported content counts too. */
-    public boolean hasToSpare(long bytes) {
-        return all.hasToSpare(contentBytes + bytes);
-    }
-
-    /** {@link ConnectionMemory.Share#mayTake}. */
-    public boolean mayTake(long bytes) {
-        return share.mayTake(bytes);
-    }
-
-    /** {@link ConnectionMemory.Share#stalls}. */
-    public boolean stalls() {
-        return share.stalls();
-    }
-
-    /** {@link ConnectionMemory.Share#excuse}. */
-    void excuse() {
-        share.excuse();
-    }
-
-    /** The end of the error text for a connection that is closed at the shared limit. */
-    public String beyond() {
-        return "and all connections together exceed their limit of " + all.limitBytes() + " bytes";
-    }
-
-    @Override
-    public String toString() {
-        return "this connection holds " + share.bytes()
-                + " bytes of memory in partially received, uncommitted or unread messages";
+        wantedBytes = 0;
+        reservedBytes = 0;
+        input.release();
+        output.release();
     }
 }

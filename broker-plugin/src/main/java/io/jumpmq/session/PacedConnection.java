@@ -1,6 +1,5 @@
 package io.jumpmq.session;
 
-import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.value.AmqpException;
@@ -16,11 +15,17 @@ import org.jspecify.annotations.Nullable;
  * <p>While an answer from another loop is awaited, the connection is suspended: it decodes nothing more, so that a client's
  * commands take effect in the order sent.
  *
+ * <p>Unread output delays only its own source. Unread deliveries delay further deliveries, but not the input: a client with a
+ * blocking socket acknowledges and publishes before it reads on. Unread answers stop the input, which would add to them.
+ *
  * @param <S> the protocol's states
  */
 public abstract class PacedConnection<S extends Stage> implements Connection {
-    /** Above this much unwritten output, decoding and deliveries stop. */
+    /** Deliveries wait above this much unwritten output, and decoding stops above this much of it that is not deliveries. */
     private static final int MAX_UNWRITTEN = 1 << 20;
+
+    /** A client that sends this much in a second sends more than heartbeats. */
+    private static final int MIN_SENDING_BYTES = 1 << 10;
 
     private final ConnectionContext context;
     private final HeldMemory memory;
@@ -34,7 +39,16 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     private boolean isPaused;
 
-    /** The smallest amount that memory was refused for; {@link Integer#MAX_VALUE} if none. */
+    /** At most this much of the unwritten output is deliveries, or was written before one. */
+    private long deliveryBytes;
+
+    /** Whether a delivery has been written that {@link #deliveryBytes} does not include yet. */
+    private boolean hasDelivered;
+
+    private long bytesSinceTick;
+    private boolean isClientSending;
+
+    /** The smallest delivery that memory was refused for; {@link Integer#MAX_VALUE} if none. */
     private int refusedBytes = Integer.MAX_VALUE;
 
     private boolean isSentAway;
@@ -106,15 +120,19 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         if (state instanceof Admitted open) {
             open.gate().readAlarms();
         }
+        int offeredBytes = in.readableBytes();
         decode(in);
-        memory.unread(awaitsAlarm() ? 0 : in.readableBytes()); // A read or two, which must not prolong the alarm.
+        int decodedBytes = offeredBytes - in.readableBytes();
+        bytesSinceTick += decodedBytes;
+        memory.decoded(
+                decodedBytes, awaitsAlarm() ? 0 : in.readableBytes()); // A read or two must not prolong the alarm.
         tellMemory();
     }
 
     /** Whether decoding waits: for an answer, for the client to read those that there are, or for the end of an alarm. */
     @Override
     public final boolean isSuspended() {
-        return awaited > 0 || isFull() || awaitsAlarm();
+        return awaited > 0 || hasUnreadAnswers() || awaitsAlarm();
     }
 
     private boolean awaitsAlarm() {
@@ -123,6 +141,13 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     private boolean isFull() {
         return context.output().unwrittenBytes() > MAX_UNWRITTEN;
+    }
+
+    private boolean hasUnreadAnswers() {
+        long unwritten = context.output().unwrittenBytes();
+        deliveryBytes = hasDelivered ? unwritten : Math.min(deliveryBytes, unwritten);
+        hasDelivered = false;
+        return unwritten - deliveryBytes > MAX_UNWRITTEN;
     }
 
     /** Nothing is decoded until as many calls of {@link #resume}. */
@@ -168,12 +193,20 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     @Override
     public final boolean isPaused() {
         if (state instanceof Admitted open && open.gate().isPaused()) {
-            memory.excuse();
+            memory.excuseInput();
             isPaused = true;
         } else {
-            isPaused = !mayBuffer(0);
+            isPaused = !memory.mayRead();
+            if (isPaused) {
+                memoryWatch.start();
+            }
         }
         return isPaused;
+    }
+
+    @Override
+    public final boolean isClientSending() {
+        return isClientSending;
     }
 
     // Bytes out.
@@ -190,12 +223,23 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         writeWaiting();
     }
 
-    /** Whether a delivery of this size may be written now. If not, {@link Stage#writeWaiting} is called later. */
+    /** Whether a delivery of this size may be written now. If so, the caller writes it. If not, {@link Stage#writeWaiting} follows. */
     public final boolean mayDeliver(int bytes) {
         if (isFull()) {
             return false; // It will be writable.
+        } else if (!memory.mayWrite(bytes)) {
+            refusedBytes = Math.min(refusedBytes, bytes);
+            memoryWatch.start();
+            return false;
         }
-        return mayBuffer(bytes);
+        memory.willWrite(bytes);
+        hasDelivered = true;
+        return true;
+    }
+
+    /** This much more has been written of a delivery that {@link #mayDeliver} allowed earlier. */
+    public final void continuedDelivery(int bytes) {
+        deliveryBytes += bytes + bytes / 8; // With the frames around it.
     }
 
     private void writeWaiting() {
@@ -216,23 +260,20 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     // Memory.
 
-    private boolean mayBuffer(int bytes) {
-        if (memory.mayTake(bytes)) {
-            return true;
-        }
-        refusedBytes = Math.min(refusedBytes, bytes);
-        memoryWatch.start();
-        return false;
-    }
-
     private void retryMemory() {
         if (state.isOver()) {
             memoryWatch.stop();
-        } else if (memory.mayTake(refusedBytes)) {
+            return;
+        }
+        if (refusedBytes != Integer.MAX_VALUE && memory.mayWrite(refusedBytes)) {
             refusedBytes = Integer.MAX_VALUE;
-            memoryWatch.stop();
             writeWaiting();
+        }
+        if (memory.awaitsInputMemory() && !isPaused()) {
             context.output().resume();
+        }
+        if (refusedBytes == Integer.MAX_VALUE && !memory.awaitsInputMemory()) {
+            memoryWatch.stop();
         }
     }
 
@@ -247,14 +288,15 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     /** To be called when what the connection holds may have changed; too much of it ends the connection. */
     public final void tellMemory() {
-        if (memory.tell(context.output().unwrittenBytes()) && !state.isOver()) {
-            endForMemory(memory.beyond());
+        String excess = memory.report(context.output().unwrittenBytes());
+        if (excess != null && !state.isOver()) {
+            endForMemory(excess);
         }
     }
 
     private void endForMemory(String why) {
         boolean reads = !isFull();
-        fail(new AmqpException(ReplyCode.RESOURCE_ERROR, memory + ", " + why));
+        fail(new AmqpException(ReplyCode.RESOURCE_ERROR, why));
         if (!reads) {
             close(); // It would not read a goodbye either.
         }
@@ -270,6 +312,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     @Override
     public final void onTick(long nowMillis) {
+        isClientSending = bytesSinceTick >= MIN_SENDING_BYTES || memory.awaitsInputMemory();
+        bytesSinceTick = 0;
         long handshakeMillis = context.settings().handshakeMillis();
         if (state.isHandshake() && nowMillis - context.bornMillis() > handshakeMillis) {
             context.listener().failed("handshake timed out after " + handshakeMillis + " ms (handshake_timeout)");
@@ -284,9 +328,9 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         }
         tellMemory();
         renewWaits(nowMillis);
-        if (memory.stalls()) {
-            endForMemory("and has made no progress for " + ConnectionMemory.PATIENCE_SECONDS
-                    + " s while other connections wait for memory");
+        String stall = memory.checkProgress();
+        if (stall != null) {
+            endForMemory(stall);
         }
         state.onTick(nowMillis);
         if (!state.isOver() && !state.isHandshake()) {
@@ -302,6 +346,9 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         if (refusedBytes != Integer.MAX_VALUE) {
             retryMemory();
         }
+        if (awaited > 0) {
+            memory.excuseInput();
+        }
         if (isPaused) {
             heartbeat.read(nowMillis);
             if (!isPaused()) {
@@ -311,7 +358,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     private void beat(long nowMillis) {
-        heartbeat.tick(nowMillis, !isSuspended());
+        heartbeat.tick(nowMillis, !isSuspended() && !isFull()); // A client that is busy reading may send no heartbeats.
         if (heartbeat.isMissed(nowMillis)) {
             missed();
         } else if (heartbeat.isDue(nowMillis)) {

@@ -1,6 +1,7 @@
 package io.jumpmq.session;
 
 import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.flow.ConnectionMemory;
 import io.jumpmq.broker.flow.CreditAccount;
 import io.jumpmq.broker.flow.CreditSource;
 import io.jumpmq.broker.flow.Signal;
@@ -37,8 +38,8 @@ public final class PublishGate {
         boolean tryPublish();
     }
 
-    private final PacedConnection<?> connection;
     private final ConnectionContext context;
+    private final ConnectionMemory memory;
     private final AckBarrier barrier;
     private final Consumer<String> onBlocked;
     private final CreditAccount credit;
@@ -66,8 +67,8 @@ public final class PublishGate {
 
     /** @param onBlocked receives the reason when an alarm blocks the connection, and an empty text when that ends */
     PublishGate(PacedConnection<?> connection, AckBarrier barrier, Consumer<String> onBlocked) {
-        this.connection = connection;
         this.context = connection.context();
+        this.memory = context.broker().memory().connections();
         this.barrier = barrier;
         this.onBlocked = onBlocked;
         Backpressure backpressure = context.broker().backpressure();
@@ -132,7 +133,7 @@ public final class PublishGate {
         if (isSingleNode()) {
             generalAlarm = node.reason();
         } else {
-            generalAlarm = connection.memory().mayPark() ? "" : Congestion.MEMORY.reason();
+            generalAlarm = memory.mayPark() ? "" : Congestion.MEMORY.reason();
         }
     }
 
@@ -171,13 +172,13 @@ public final class PublishGate {
         parked.add(message);
         barrier.parked();
         countParked(message.footprint());
-        isFull |= parkedBytes > maxBytes || !connection.memory().mayPark();
+        isFull |= parkedBytes > maxBytes || !memory.mayPark();
         alarmWatch.start();
     }
 
     private void countParked(long bytes) {
         parkedBytes += bytes;
-        connection.memory().park(parkedBytes);
+        memory.park(bytes);
     }
 
     /** Runs an action once no message is parked. Decoding stops until then. */

@@ -148,6 +148,9 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         ChannelHandlerContext ctx = context;
         if (connection != null) {
             connection.onTick(loop.nowMillis());
+            if (connection.isClientSending()) {
+                sending.restart();
+            }
         }
         if (ctx != null && lingering == null && sending.isStuck(ctx.channel(), loop.nowMillis())) {
             failed("send timeout: the client has read nothing for " + settings.sendTimeoutMillis()

@@ -27,6 +27,11 @@ final class SendWatch {
         return output == null ? 0 : output.bytesBeforeWritable();
     }
 
+    /** Starts the timeout anew. */
+    void restart() {
+        waiting = false;
+    }
+
     /** Whether nothing has left for too long. To be asked about every second. */
     boolean isStuck(Channel channel, long nowMillis) {
         ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();

@@ -1,186 +1,153 @@
 package io.jumpmq.broker.flow;
 
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The memory for all connections' buffers: partial frames and messages, open transactions and unwritten output. It is
- * part of the {@link MemoryBudget} with a limit of its own, so that partial messages cannot raise the memory alarm.
+ * The memory for all connections' buffers. Input and output have separate {@linkplain BufferPool pools}, so unread deliveries never
+ * keep a connection from being read. All sizes follow from one {@linkplain #limitBytes base limit}:
  *
- * <p>Above three eighths of the limit, connections with large buffers take turns: only one, the leader, reads or writes.
- * It may use the other five eighths, so it can finish its message, and waiting connections cannot deadlock. A connection
- * that makes no progress meanwhile has {@linkplain Share#stalls stalled}, and is closed.
+ * <ul>
+ *   <li>Input, which is partial frames, partial messages and open transactions, shares twice the limit while the node is below its
+ *       watermark, and three eighths of it otherwise.
+ *   <li>Unwritten output shares the limit.
+ *   <li>Complete messages that wait for an alarm to end may take half of it.
+ * </ul>
  *
- * <p>Connections report their usage after each read, so each loop may exceed the limit by one read. A connection that
- * grows beyond the limit is closed too.
+ * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of it. So buffers alone cannot sustain the
+ * memory alarm, which would keep open transactions from ever being committed.
  */
 public final class ConnectionMemory {
-    /** Usage is reported in steps of this size, so that most reads update no shared counter. */
-    private static final long STEP_BYTES = 4 << 10;
+    private static final int INPUT_STALL_SECONDS = 10;
 
-    /** A connection that buffers no more than this never waits. */
-    private static final long NEXT_TO_NOTHING = 16 << 10;
-
-    /** The lowest threshold for a large buffer: at least two reads. */
-    private static final long MIN_LITTLE = 256 << 10;
-
-    /** The bytes per second that count as progress under memory pressure. */
-    private static final long MIN_PER_SECOND = 256 << 10;
-
-    /** A connection has stalled after this many seconds without progress. */
-    public static final int PATIENCE_SECONDS = 3;
+    /** Longer than for input, because a consumer with a blocking socket does not read while it works. */
+    private static final int OUTPUT_STALL_SECONDS = 30;
 
     private final long limitBytes;
-    private final long shortBytes;
-    private final long littleBytes;
     private final MemoryBudget all;
-    private final AtomicLong heldBytes = new AtomicLong();
     private final Signal releases = new Signal();
-    private final AtomicLong allParkedBytes = new AtomicLong();
-    private final AtomicReference<@Nullable Share> leader = new AtomicReference<>();
+    private final BufferPool input;
+    private final BufferPool output;
+    private final AtomicLong countedBytes = new AtomicLong();
+    private final AtomicLong parkedBytes = new AtomicLong();
 
     ConnectionMemory(long limitBytes, MemoryBudget all) {
-        this.limitBytes = limitBytes;
-        this.shortBytes = limitBytes / 8 * 3;
-        this.littleBytes = Math.max(MIN_LITTLE, limitBytes / 64);
+        this.limitBytes = Math.min(limitBytes, Long.MAX_VALUE / 8);
         this.all = all;
+        this.input = pool(new Input(), 2 * this.limitBytes, INPUT_STALL_SECONDS);
+        this.output = pool(new Output(), this.limitBytes, OUTPUT_STALL_SECONDS);
     }
 
-    /** Opens the account of a new connection. */
-    public Share open() {
-        return new Share();
+    private BufferPool pool(BufferPool.Owner owner, long sharedBytes, int stallSeconds) {
+        return new BufferPool(
+                owner, sharedBytes + limitBytes / 2, sharedBytes + limitBytes / 4 * 3, stallSeconds, releases);
     }
 
-    /** The limit for all connections together. */
+    public BufferPool input() {
+        return input;
+    }
+
+    public BufferPool output() {
+        return output;
+    }
+
+    /** The base limit, by default an eighth of the heap. */
     public long limitBytes() {
         return limitBytes;
     }
 
-    /** The limit for one connection. */
+    /** The shared memory of both pools together. */
+    public long sharedBytes() {
+        return 3 * limitBytes;
+    }
+
+    /** The limit for one connection's input. */
     public long maxBytes() {
-        return limitBytes - shortBytes;
+        return limitBytes - limitBytes / 8 * 3;
     }
 
     /** The reported usage of all connections. Any thread. */
     public long heldBytes() {
-        return heldBytes.get();
+        return input.heldBytes() + output.heldBytes();
     }
 
-    /** Whether this many more bytes would stay far below the threshold of memory pressure. Any thread. */
-    public boolean hasToSpare(long bytes) {
-        return heldBytes.get() + bytes <= shortBytes / 4;
-    }
-
-    /** Whether there is memory for more {@linkplain Share#park parked} messages: up to half the limit. Any thread. */
-    public boolean mayPark() {
-        return allParkedBytes.get() <= limitBytes / 2;
-    }
-
-    /** Fires when {@link Share#mayTake} may have become true for a connection that waits. */
+    /** Fires when {@link BufferPool.Account#mayTake} may have become true for a connection that waits. */
     public Signal releases() {
         return releases;
     }
 
-    private boolean isShort() {
-        return heldBytes.get() > shortBytes;
+    /** Updates what the buffers count towards the budget. Any thread. */
+    private void recount() {
+        long bytes;
+        do {
+            bytes = bytesToCount();
+            long change = bytes - countedBytes.getAndSet(bytes);
+            if (change != 0) {
+                all.add(change);
+            }
+        } while (bytes != bytesToCount()); // This thread may have overwritten a newer value.
     }
 
-    /** What one connection holds. On its loop. */
-    public final class Share {
-        private long bytes;
-        private long toldBytes;
-        private long movedBytes;
-        private long parkedBytes;
-        private int stalledSeconds;
-        private boolean waited;
+    private long bytesToCount() {
+        return Math.min(heldBytes(), all.limitBytes() / 4 * 3);
+    }
 
-        private Share() {}
+    /** Whether there is memory for more {@linkplain #park parked} messages. Any thread. */
+    public boolean mayPark() {
+        return parkedBytes.get() <= limitBytes / 2;
+    }
 
-        public long bytes() {
-            return bytes;
+    /**
+     * Counts messages that wait for an alarm to end; a negative amount releases them. They do not count towards the budget, where they
+     * would prolong the alarm. Any thread.
+     */
+    public void park(long bytes) {
+        long after = parkedBytes.addAndGet(bytes);
+        if (after <= limitBytes / 2 && after - bytes > limitBytes / 2) {
+            all.alarmChanges().fire();
+            releases.fire();
+        }
+    }
+
+    private abstract class Direction implements BufferPool.Owner {
+        @Override
+        public long maxBytes() {
+            return ConnectionMemory.this.maxBytes();
         }
 
-        /** Whether the connection must take turns under memory pressure. */
-        public boolean isLarge() {
-            return bytes > littleBytes;
+        @Override
+        public void changed() {
+            recount();
+        }
+    }
+
+    /** During an alarm, a complete upload is parked and frees no memory. So parked messages limit the uploads. */
+    private final class Input extends Direction {
+        @Override
+        public boolean hasRoom(long usedBytes, long more) {
+            long after = usedBytes + parkedBytes.get() + more;
+            return after <= limitBytes / 8 * 3 || (after <= 2 * limitBytes && isBelowWatermark(more));
         }
 
-        /** Reports the current usage. */
-        public void hold(long newBytes) {
-            movedBytes += Math.abs(newBytes - bytes);
-            bytes = newBytes;
-            long change = newBytes - toldBytes;
-            if (change >= STEP_BYTES || change <= -STEP_BYTES || (newBytes == 0 && change != 0)) {
-                toldBytes = newBytes;
-                long held = heldBytes.addAndGet(change);
-                all.add(change);
-                if (change < 0 && (waited || held <= shortBytes || held - change + littleBytes > limitBytes)) {
-                    releases.fire();
-                }
-            }
-            if (!isLarge()) {
-                stopLeading();
-            }
+        private boolean isBelowWatermark(long more) {
+            long uncountedBytes = heldBytes() - countedBytes.get();
+            return all.heldBytes() + uncountedBytes + more <= all.limitBytes();
         }
 
-        /**
-         * It now holds so much of messages that wait for an alarm to end. These are counted apart: against the watermark they
-         * would prolong the alarm, and against the limit they would starve the consumers that can end it.
-         */
-        public void park(long newBytes) {
-            boolean wasFull = !mayPark();
-            allParkedBytes.addAndGet(newBytes - parkedBytes);
-            parkedBytes = newBytes;
-            if (wasFull && mayPark()) {
-                all.alarmChanges().fire();
-            }
+        @Override
+        public boolean admitsLeader() {
+            return mayPark();
+        }
+    }
+
+    private final class Output extends Direction {
+        @Override
+        public boolean hasRoom(long usedBytes, long more) {
+            return usedBytes + more <= limitBytes;
         }
 
-        /** Reads first, because even a failed compare-and-set takes the cache line from the other cores. */
-        private void stopLeading() {
-            if (leader.get() == this) {
-                leader.set(null);
-                releases.fire();
-            }
-        }
-
-        /** Whether the connection may buffer this many more bytes. If not, it waits for {@link #releases}. */
-        public boolean mayTake(long more) {
-            boolean may = mayTakeNow(more);
-            waited |= !may;
-            return may;
-        }
-
-        private boolean mayTakeNow(long more) {
-            long after = heldBytes.get() + more;
-            if (after <= shortBytes || bytes + more <= NEXT_TO_NOTHING) {
-                return true;
-            }
-            if (bytes + more <= littleBytes) {
-                return after <= limitBytes;
-            }
-            return leader.get() == this || leader.compareAndSet(null, this);
-        }
-
-        /** Whether the total exceeds the limit, and this connection contributes to it. */
-        public boolean isBeyond() {
-            return heldBytes.get() > limitBytes && bytes > NEXT_TO_NOTHING;
-        }
-
-        /** Called every second: whether a large buffer makes no progress under memory pressure, by fault of the client. */
-        public boolean stalls() {
-            boolean getsOn = !isShort() || !isLarge() || waited || movedBytes >= MIN_PER_SECOND;
-            stalledSeconds = getsOn ? 0 : stalledSeconds + 1;
-            movedBytes = 0;
-            waited = false;
-            return stalledSeconds >= PATIENCE_SECONDS;
-        }
-
-        /** The connection waits for credit or an alarm, so it gives up its turn and does not count as stalled. */
-        public void excuse() {
-            waited = true;
-            stopLeading();
+        @Override
+        public boolean admitsLeader() {
+            return true;
         }
     }
 }

@@ -57,7 +57,7 @@ final class MemoryDocuments {
         map.put("connections", connections);
         map.put("counted", counted);
         map.put("counted_limit", node.memory().limitBytes());
-        map.put("connections_limit", node.memory().connections().limitBytes());
+        map.put("connections_limit", node.memory().connections().sharedBytes());
         map.put("heap_used", heapUsed);
         long limit = Runtime.getRuntime().maxMemory();
         map.put("total", Map.of("rss", resident, "allocated", heap, "limit", limit, "erlang", heapUsed + code));

@@ -25,7 +25,7 @@ final class ContentAssembly {
     private static final int HEADER_FIXED = 12;
     private static final byte[] NO_BODY = {};
 
-    /** With so small a part of it, a body is given all its room while there is plenty: then it is not copied to grow. */
+    /** Once this fraction of a body has arrived, all of it is allocated, so that it is not copied again to grow. */
     private static final int TRUSTED_PART = 16;
 
     private final long maxBodyBytes;
@@ -148,12 +148,19 @@ final class ContentAssembly {
 
     /** A body's array grows with what arrives: its announced size is only a client's word. */
     private void grow(int needed) {
-        boolean isWhole = needed == bodySize || (needed >= bodySize / TRUSTED_PART && memory.hasToSpare(bodySize));
-        int size = isWhole ? bodySize : (int) Math.min(bodySize, Math.max(2L * body.length, needed));
+        int size = needed == bodySize ? bodySize : (int) Math.min(bodySize, nextCapacity(needed));
         if (needed < bodySize) {
             hold(size);
         }
         body = Arrays.copyOf(body, size);
+    }
+
+    /** Without memory for the whole body, the array takes little more than the current read, which is the last one for now. */
+    private long nextCapacity(long needed) {
+        if (!memory.mayReceive(bodySize - body.length)) {
+            return needed + needed / TRUSTED_PART;
+        }
+        return needed >= bodySize / TRUSTED_PART ? bodySize : Math.max(2L * body.length, needed);
     }
 
     private void hold(int bytes) {

@@ -22,7 +22,8 @@ final class Assembly {
      * @return the message, if that was its last, to be read at once; else null
      * @throws AmqpException CONTENT_TOO_LARGE when it is longer than it may be
      */
-    @Nullable ByteBuf add(Delivery delivery, ByteBuf payload) {
+    @Nullable
+    ByteBuf add(Delivery delivery, ByteBuf payload) {
         if (delivery.isAborted()) {
             abandon();
             return null;
@@ -36,13 +37,22 @@ final class Assembly {
             return payload;
         }
         connection.memory().hold(payload.readableBytes());
-        partial = (partial == null ? Unpooled.buffer(2 * payload.readableBytes()) : partial).writeBytes(payload);
+        partial = append(partial == null ? Unpooled.compositeBuffer(Integer.MAX_VALUE) : partial, payload);
         if (delivery.isPartial()) {
             return null;
         }
         ByteBuf whole = partial;
         abandon();
         return whole;
+    }
+
+    /** Grows by blocks of an eighth, so that the buffer takes little more than is counted, and is never copied. */
+    private static ByteBuf append(ByteBuf message, ByteBuf payload) {
+        int missing = payload.readableBytes() - message.writableBytes();
+        if (missing > 0) {
+            message.capacity(message.capacity() + Math.max(missing, message.capacity() / 8));
+        }
+        return message.writeBytes(payload);
     }
 
     /** Whether a message has begun and is not complete. */

@@ -367,7 +367,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             }
             engine.flush();
             for (SessionMachine session : sessions()) {
-                more |= session.answerDrains();
+                more |= session.onFlushed();
             }
         } while (more);
     }

@@ -54,6 +54,9 @@ final class SessionMachine {
     private final ImplicitDeclarations declarations;
     private boolean open;
 
+    /** The bytes of deliveries that proton held back for the client's window when the current flush began. */
+    private int heldBackBytes;
+
     SessionMachine(int number, Session session, OpenConnection connection) {
         this.number = number;
         this.session = session;
@@ -301,6 +304,7 @@ final class SessionMachine {
      */
     boolean writeWaiting() {
         boolean wrote = false;
+        heldBackBytes = holdsBackDelivery() ? session.getOutgoingBytes() : 0;
         long window = waiting.isEmpty() ? 0 : connection.window(this);
         while (window > 0
                 && !waiting.isEmpty()
@@ -319,12 +323,21 @@ final class SessionMachine {
         return wrote && !waiting.isEmpty();
     }
 
+    private boolean holdsBackDelivery() {
+        return session.getOutgoingBytes() > 0
+                && links(ConsumingLink.class).stream()
+                        .anyMatch(link -> link.link().getQueued() > 0);
+    }
+
     void drain(ConsumingLink link) {
         draining.add(link);
     }
 
     /** Proton has written what it may. Returns whether there is more since then. */
-    boolean answerDrains() {
+    boolean onFlushed() {
+        if (heldBackBytes > session.getOutgoingBytes()) {
+            connection.machine().continuedDelivery(heldBackBytes - session.getOutgoingBytes());
+        }
         return draining.removeIf(ConsumingLink::drained);
     }
 

@@ -12,10 +12,14 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a client leaves half done takes memory, and there is only so much of that. */
 class HeldMemoryTest {
@@ -39,13 +43,18 @@ class HeldMemoryTest {
     }
 
     @Test
-    void roomForWhatHasNotComeIsMadeOnlyWhileThereIsPlenty() {
-        for (int i = 0; i < 20; i++) {
+    void aBodyIsAllocatedInAdvanceOnlyWhileThereIsMemory() {
+        List<SteppedClient> clients = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
             SteppedClient client = connect();
-            announce(client, 1, 7 * FRAME_BYTES);
+            announce(client, 1, 15 * FRAME_BYTES);
             body(client, 1, 1);
+            clients.add(client);
         }
-        assertThat(memory.heldBytes()).isBetween(26L * FRAME_BYTES, 27L * FRAME_BYTES);
+        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1; // One may exceed the shared memory.
+        assertThat(clients.subList(0, admitted)).noneMatch(SteppedClient::isPaused);
+        assertThat(clients.subList(admitted, 30)).allMatch(SteppedClient::isPaused);
+        assertThat(memory.heldBytes()).isLessThan((admitted * 15L + 2L * (30 - admitted)) * FRAME_BYTES);
     }
 
     @Test
@@ -157,87 +166,199 @@ class HeldMemoryTest {
     }
 
     @Test
-    void whenMemoryIsShortOneAtATimeGoesOnAndAllFinish() {
-        int size = 30 * FRAME_BYTES;
-        List<SteppedClient> clients = new ArrayList<>();
-        for (int i = 0; i < 6; i++) {
-            SteppedClient client = connect();
-            announce(client, 1, size);
-            clients.add(client);
+    void slowUploadsAreReadConcurrentlyWhileThereIsMemory() {
+        List<SteppedClient> clients = beginUploads(5, 30);
+        for (int frame = 1; frame < 30; frame++) {
+            assertThat(clients).noneMatch(SteppedClient::isPaused);
+            broker.advance(20 * SECOND);
+            clients.forEach(client -> body(client, 1, 1));
         }
-        int[] left = new int[clients.size()];
-        Arrays.fill(left, size / FRAME_BYTES);
-        int rounds = 0;
-        boolean waited = false;
-        while (Arrays.stream(left).anyMatch(frames -> frames > 0)) {
-            assertThat(rounds++).as("rounds").isLessThan(1_000);
-            for (int i = 0; i < left.length; i++) {
-                SteppedClient client = clients.get(i);
-                waited |= client.isPaused();
-                if (!client.isPaused() && left[i] > 0) {
-                    body(client, 1, 1);
-                    left[i]--;
-                }
-            }
-            assertThat(memory.heldBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
-        }
-        assertThat(waited).isTrue();
+        assertThat(clients).allMatch(client -> client.log().size() == 1);
         assertThat(memory.heldBytes()).isZero();
-        assertThat(clients).noneMatch(SteppedClient::isClosed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {Long.MAX_VALUE, 3L * LIMIT_BYTES, LIMIT_BYTES / 8})
+    void slowUploadsThatExceedTheMemoryAllFinishWithoutAnAlarm(long watermark) {
+        broker.broker().memory().limit(watermark);
+        Map<SteppedClient, Integer> left = framesLeft(beginUploads(30, 30), 29);
+        for (int second = 0; second < (watermark < LIMIT_BYTES ? 1_000 : 300); second++) {
+            sendForASecond(left);
+            assertThat(memory.heldBytes()).isLessThan(3L * LIMIT_BYTES + memory.maxBytes());
+            assertThat(broker.broker().memory().isSpent()).isFalse();
+        }
+        assertThat(left.values()).containsOnly(0);
+        assertThat(left.keySet()).allMatch(client -> client.log().size() == 1);
+        assertThat(memory.heldBytes()).isZero();
     }
 
     @Test
-    void whoDoesNotGetOnWhileMemoryIsShortIsClosed() {
-        SteppedClient idle = connect();
-        int frames = (int) memory.maxBytes() / FRAME_BYTES;
-        announce(idle, 1, (long) frames * FRAME_BYTES);
-        body(idle, 1, frames - 1);
-        SteppedClient other = connect();
-        announce(other, 1, 12 * FRAME_BYTES);
-        body(other, 1, 4);
+    void uploadsThatFinishDuringAnAlarmAreBounded() {
+        Map<SteppedClient, Integer> left = framesLeft(beginUploads(30, 30), 29);
+        broker.broker().memory().limit(0);
+        IntStream.range(0, 300).forEach(second -> sendForASecond(left));
+        assertThat(left.values()).filteredOn(frames -> frames == 0).hasSizeBetween(1, 3);
+
+        broker.broker().memory().limit(Long.MAX_VALUE);
+        IntStream.range(0, 300).forEach(second -> sendForASecond(left));
+        assertThat(left.values()).containsOnly(0);
+        assertThat(left.keySet()).allMatch(client -> client.log().size() == 1);
+    }
+
+    private static Map<SteppedClient, Integer> framesLeft(List<SteppedClient> clients, int frames) {
+        Map<SteppedClient, Integer> left = new LinkedHashMap<>();
+        clients.forEach(client -> left.put(client, frames));
+        return left;
+    }
+
+    /** Each client whose socket is read sends one frame. */
+    private void sendForASecond(Map<SteppedClient, Integer> framesLeft) {
+        framesLeft.replaceAll((client, frames) -> {
+            if (frames == 0 || client.isPaused()) {
+                return frames;
+            }
+            body(client, 1, 1);
+            return frames - 1;
+        });
+        broker.advance(SECOND);
+    }
+
+    @Test
+    void aStalledUploadIsClosedOnlyWhenOthersWaitForMemory() {
+        List<SteppedClient> idle = beginUploads(12, 15);
+        broker.advance(60 * SECOND);
+        assertThat(idle).allMatch(client -> client.log().size() == 1);
+
+        SteppedClient other = beginUploads(1, 30).get(0);
+        broker.advance((memory.input().stallSeconds() - 1) * SECOND);
         assertThat(other.isPaused()).isTrue();
-        for (int i = 0; i <= ConnectionMemory.PATIENCE_SECONDS; i++) {
-            broker.advance(SECOND);
-        }
-        assertThat(closes(idle, Method.ConnectionClose.class)).isEqualTo(506);
-        assertThat(idle.log())
+        broker.advance(SECOND);
+        assertThat(closes(idle.get(0), Method.ConnectionClose.class)).isEqualTo(506);
+        assertThat(idle.get(0).log())
                 .last()
                 .asString()
-                .contains("has made no progress for 3 s while other connections wait for memory");
+                .contains("has sent less than 65536 bytes in 10 s while other connections wait for memory");
         assertThat(other.isPaused()).isFalse();
-        body(other, 1, 8);
-        assertThat(other.log()).noneMatch(line -> line.contains("RESOURCE_ERROR"));
-        assertThat(memory.heldBytes()).isZero();
+        body(other, 1, 29);
+        assertThat(other.log()).hasSize(1);
     }
 
     @Test
-    void theSmallAreServedWhateverTheLargeHold() {
-        SteppedClient large = connect();
-        int frames = (int) memory.maxBytes() / FRAME_BYTES;
-        announce(large, 1, (long) frames * FRAME_BYTES);
-        body(large, 1, frames - 1);
+    void smallMessagesPassWhileLargeOnesWait() {
+        assertThat(beginUploads(15, 15)).anyMatch(SteppedClient::isPaused);
         SteppedClient small = connect();
-        publish(small, 100);
+        announce(small, 1, 2 * FRAME_BYTES);
+        body(small, 1, 1);
         assertThat(small.isPaused()).isFalse();
+        body(small, 1, 1);
         assertThat(small.log()).hasSize(1);
     }
 
     @Test
-    void aPauseOfOursIsNoMissedHeartbeatOfTheirs() {
-        SteppedClient idle = connect();
-        int frames = (int) memory.maxBytes() / FRAME_BYTES;
-        announce(idle, 1, (long) frames * FRAME_BYTES);
-        body(idle, 1, frames - 1);
+    void aWaitForMemoryCountsNeitherAsMissedHeartbeatsNorTowardsTheSendTimeout() {
+        beginUploads(12, 15);
         SteppedClient waits = broker.connect(ConnectionSettings.DEFAULT);
         waits.receive(ByteBufUtil.getBytes(SteppedClient.opening(1)));
         announce(waits, 1, 12 * FRAME_BYTES);
-        body(waits, 1, 4);
-        for (int i = 0; i < 10; i++) {
-            if (waits.isPaused()) {
-                broker.advance(200);
-            }
+        body(waits, 1, 1);
+        broker.advance(5 * SECOND);
+        assertThat(waits.isPaused()).isTrue();
+        assertThat(waits.machine().isClientSending()).isTrue();
+        assertThat(waits.log()).hasSize(1);
+    }
+
+    @Test
+    void connectionsAreClosedAtTheHardLimit() {
+        List<SteppedClient> clients = beginUploads(100, 15);
+        assertThat(clients.get(99).log()).last().asString().contains("all connections together exceed their limit");
+        assertThat(memory.heldBytes()).isLessThan(memory.input().hardLimitBytes() + memory.maxBytes());
+    }
+
+    /** Clients that have each sent the first frame of a message with so many frames. */
+    private List<SteppedClient> beginUploads(int count, int frames) {
+        List<SteppedClient> clients = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            SteppedClient client = connect();
+            announce(client, 1, (long) frames * FRAME_BYTES);
+            body(client, 1, 1);
+            clients.add(client);
         }
-        assertThat(waits.log()).noneMatch(line -> line.contains("heartbeats"));
+        return clients;
+    }
+
+    @Test
+    void unreadDeliveriesDelayNeitherAcknowledgementsNorPublishes() {
+        List<SteppedClient> workers = beginWorkers(5);
+        assertThat(memory.output().heldBytes()).isGreaterThan(LIMIT_BYTES);
+        SteppedClient worker = workers.get(0);
+        broker.advance(5 * SECOND);
+        assertThat(worker.machine().isClientSending()).isFalse();
+
+        tell(worker, out -> FrameWriter.method(out, 1, new Method.BasicAck(1, false)));
+        assertThat(broker.vhost().requireQueue("q").port().figures().unacknowledged())
+                .isEqualTo(4);
+        announce(worker, 1, 30 * FRAME_BYTES);
+        for (int frame = 0; frame < 30; frame++) {
+            assertThat(worker.isPaused()).isFalse();
+            body(worker, 1, 1);
+        }
+        assertThat(worker.unreadBytes()).isZero();
+        broker.advance(SECOND);
+        assertThat(worker.machine().isClientSending()).isTrue();
+        assertThat(workers).allMatch(client -> client.log().size() == 1);
+    }
+
+    @Test
+    void unreadAnswersStopTheInputBehindAnUnreadDelivery() {
+        SteppedClient worker = beginWorkers(1).get(0);
+        int delivered = worker.written().readableBytes();
+        tell(worker, out -> {
+            for (int i = 0; i < 30; i++) {
+                FrameWriter.method(out, 1, new Method.BasicPublish("", "nowhere", true, false));
+                FrameWriter.content(out, 1, new byte[] {0, 0}, new byte[FRAME_BYTES], 131_072);
+            }
+            for (int i = 0; i < 100_000; i++) {
+                FrameWriter.method(out, 1, new Method.BasicQos(0, 1, false));
+            }
+        });
+        assertThat(worker.machine().isSuspended()).isTrue();
+        assertThat(worker.unreadBytes()).isPositive();
+        assertThat(worker.written().readableBytes() - delivered).isLessThan(31 * FRAME_BYTES);
+    }
+
+    @Test
+    void aConsumerThatReadsNothingIsClosedWhenOthersWaitForMemory() {
+        List<SteppedClient> workers = beginWorkers(5);
+        SteppedClient last = workers.get(4);
+        assertThat(last.written().readableBytes()).isLessThan(FRAME_BYTES);
+        broker.advance((memory.output().stallSeconds() - 1) * SECOND);
+        assertThat(workers).noneMatch(SteppedClient::isClosed);
+
+        broker.advance(2 * SECOND);
+        assertThat(workers.get(0).log()).last().asString().contains("has read less than 65536 bytes in 30 s");
+        assertThat(last.readAll()).isOne();
+    }
+
+    /** Consumers that read nothing, each with one delivery of 3 MB from the queue q. */
+    private List<SteppedClient> beginWorkers(int count) {
+        List<SteppedClient> workers = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            SteppedClient worker = connect();
+            tell(worker, out -> {
+                FrameWriter.method(
+                        out, 1, new Method.QueueDeclare("q", false, false, false, false, false, FieldTable.EMPTY));
+                FrameWriter.method(out, 1, new Method.BasicQos(0, 1, false));
+            });
+            announce(worker, 1, 30 * FRAME_BYTES);
+            body(worker, 1, 30);
+            worker.readNothing();
+            tell(
+                    worker,
+                    out -> FrameWriter.method(
+                            out, 1, new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY)));
+            workers.add(worker);
+        }
+        return workers;
     }
 
     @Test
@@ -261,7 +382,7 @@ class HeldMemoryTest {
         assertThat(consumer.written().readableBytes()).isLessThan(3 << 19);
         assertThat(consumer.unreadBytes()).isZero();
 
-        // It reads no answers: then nothing more is read from it, either.
+        // Once it has left too many answers unread, nothing more is read from it.
         tell(consumer, out -> {
             for (int i = 0; i < 100; i++) {
                 FrameWriter.method(out, 1, new Method.BasicGet("q", true));

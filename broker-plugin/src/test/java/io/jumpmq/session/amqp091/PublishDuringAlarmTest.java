@@ -137,7 +137,7 @@ class PublishDuringAlarmTest {
         limitMemory(0);
         int fitting = 3;
         ConnectionMemory memory = entry.broker().memory().connections();
-        memory.open().park(memory.limitBytes() / 2 - (long) fitting * LARGE_BYTES);
+        memory.park(memory.limitBytes() / 2 - (long) fitting * LARGE_BYTES);
         List<SteppedClient> clients = new ArrayList<>();
         for (int i = 0; i < fitting; i++) {
             clients.add(publishLarge());

@@ -49,6 +49,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
     private final ByteBuf out = Unpooled.buffer();
     private final List<String> log = new ArrayList<>();
     private boolean full;
+    private boolean reads = true;
     private boolean closing;
     private boolean closed;
 
@@ -270,7 +271,12 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
 
     @Override
     public long unwrittenBytes() {
-        return full ? 2 << 20 : 0;
+        return full ? 2 << 20 : reads ? 0 : out.readableBytes();
+    }
+
+    /** From now on, all output counts as unwritten until it is {@linkplain #hear heard}. */
+    void stopReading() {
+        reads = false;
     }
 
     /** Its socket takes nothing more, or does again. */

@@ -1,0 +1,259 @@
+package io.jumpmq.broker.flow;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The memory for all connections' buffers in one direction. A connection asks before its buffers grow, and waits if it is refused.
+ *
+ * <ul>
+ *   <li>While the shared memory lasts, all connections proceed at once.
+ *   <li>The others wait in a line. The first of them, the leader, may exceed the shared memory until its message is complete, so
+ *       connections with partial messages cannot deadlock.
+ *   <li>Small buffers have a reserve above the shared memory, so large messages do not delay small ones.
+ *   <li>While connections wait, one that holds memory without making progress has {@linkplain Account#stalls stalled}.
+ *   <li>Buffers can also grow without permission, for example by the read that precedes a refusal. That has a {@linkplain
+ *       Account#isBeyondLimit hard limit}.
+ * </ul>
+ */
+public final class BufferPool {
+    /** A connection that transfers less than this in {@link #stallSeconds} makes no progress. */
+    public static final long MIN_PROGRESS_BYTES = 64 << 10;
+
+    /** Usage is reported in steps of this size, so that most reads update no shared counter. */
+    private static final long STEP_BYTES = 4 << 10;
+
+    /** A connection may always buffer this much. */
+    private static final long FREE_BYTES = 16 << 10;
+
+    /** Buffers up to this size may use the reserve. */
+    private static final long SMALL_BYTES = 256 << 10;
+
+    /** The rules that differ between the directions, and the pool's link to the node's budget. Any thread. */
+    interface Owner {
+        /** Whether the shared memory has room for {@code more}, given that {@code usedBytes} of it are in use. */
+        boolean hasRoom(long usedBytes, long more);
+
+        /** Whether a new leader may start to exceed the shared memory. */
+        boolean admitsLeader();
+
+        /** The most that one message may take. */
+        long maxBytes();
+
+        /** Called when {@link #heldBytes} has changed, and every second while it is not 0. */
+        void changed();
+    }
+
+    private final Owner owner;
+    private final long smallLimitBytes;
+    private final long hardLimitBytes;
+    private final int stallSeconds;
+    private final AtomicLong heldBytes = new AtomicLong();
+    private final Signal releases;
+
+    /** The leader, and then the accounts that wait, oldest first. Guarded by itself. */
+    private final Set<Account> line = new LinkedHashSet<>();
+
+    private volatile @Nullable Account leader;
+    private volatile boolean hasWaiters;
+
+    /** Neither limit includes what the leader holds. */
+    BufferPool(Owner owner, long smallLimitBytes, long hardLimitBytes, int stallSeconds, Signal releases) {
+        this.owner = owner;
+        this.smallLimitBytes = smallLimitBytes;
+        this.hardLimitBytes = hardLimitBytes;
+        this.stallSeconds = stallSeconds;
+        this.releases = releases;
+    }
+
+    /** Opens the account of a new connection. */
+    public Account open() {
+        return new Account();
+    }
+
+    /** The reported usage of all connections. Any thread. */
+    public long heldBytes() {
+        return heldBytes.get();
+    }
+
+    public long hardLimitBytes() {
+        return hardLimitBytes;
+    }
+
+    /** A connection has stalled after this many seconds without progress. */
+    public int stallSeconds() {
+        return stallSeconds;
+    }
+
+    private void setInLine(Account account, boolean isInLine) {
+        boolean hasNewLeader;
+        synchronized (line) {
+            if (isInLine) {
+                line.add(account);
+            } else {
+                line.remove(account);
+            }
+            Account first = line.isEmpty() ? null : line.iterator().next();
+            hasNewLeader = first != leader;
+            leader = first;
+            hasWaiters = line.size() > 1;
+        }
+        if (hasNewLeader) {
+            releases.fire();
+        }
+    }
+
+    /** What one connection holds. Belongs to its loop. */
+    public final class Account {
+        private long bytes;
+
+        /** The part of {@link #heldBytes} that is this account's. Other loops read the leader's. */
+        private volatile long reportedBytes;
+
+        /** The usage that the last answer of {@link #mayTake} allows. */
+        private long grantedBytes;
+
+        /** The request that put this account in the line; 0 while it is not in the line. */
+        private long refusedBytes;
+
+        /** Whether it has been allowed to exceed the shared memory as the leader. */
+        private boolean isLeading;
+
+        private long progressBytes;
+        private int idleSeconds;
+
+        // Since the last call of stalls().
+        private boolean hasAsked;
+        private boolean isExcused;
+
+        private Account() {}
+
+        public long bytes() {
+            return bytes;
+        }
+
+        /** Reports the current usage. */
+        public void hold(long newBytes) {
+            bytes = newBytes;
+            long change = newBytes - reportedBytes;
+            if (Math.abs(change) < STEP_BYTES && (newBytes != 0 || change == 0)) {
+                return;
+            }
+            reportedBytes = newBytes;
+            heldBytes.addAndGet(change);
+            owner.changed();
+            if (change < 0) {
+                onReleased(-change);
+            }
+        }
+
+        private void onReleased(long releasedBytes) {
+            grantedBytes = Math.min(grantedBytes, bytes);
+            if (isLeading && (bytes <= SMALL_BYTES || hasRoom(0))) {
+                leaveLine();
+            }
+            if (releasedBytes > SMALL_BYTES) {
+                releases.fire(); // Waiters notice smaller releases at their next tick.
+            }
+        }
+
+        /** Whether the connection may buffer this many more bytes. If not, it asks again after a release, and every second. */
+        public boolean mayTake(long more) {
+            boolean may = bytes + more <= FREE_BYTES || hasRoom(more);
+            if (!may) {
+                may = joinLine(more);
+            } else if (refusedBytes > 0 && more >= refusedBytes && !isLeading) {
+                leaveLine();
+            }
+            grantedBytes = may ? bytes + more : Math.min(grantedBytes, bytes);
+            return may;
+        }
+
+        private boolean hasRoom(long more) {
+            long used = usedByOthers() + bytes;
+            return bytes + more <= SMALL_BYTES ? used + more <= smallLimitBytes : owner.hasRoom(used, more);
+        }
+
+        /** What the other connections hold, apart from the leader. */
+        private long usedByOthers() {
+            Account first = leader;
+            return heldBytes.get() - reportedBytes - (first == null || first == this ? 0 : first.reportedBytes);
+        }
+
+        /** Returns whether this account leads. */
+        private boolean joinLine(long more) {
+            hasAsked = true;
+            if (refusedBytes == 0) {
+                setInLine(this, true);
+            }
+            refusedBytes = Math.max(1, more);
+            isLeading = leader == this && (isLeading || owner.admitsLeader());
+            return isLeading;
+        }
+
+        private void leaveLine() {
+            if (refusedBytes > 0) {
+                refusedBytes = 0;
+                isLeading = false;
+                setInLine(this, false);
+            }
+        }
+
+        /** Whether the buffers have grown beyond what {@link #mayTake} has allowed. */
+        public boolean exceedsGrant() {
+            return bytes > grantedBytes + FREE_BYTES;
+        }
+
+        /** Whether the buffers have grown without permission, and the pool has no memory left for that. */
+        public boolean isBeyondLimit() {
+            if (!exceedsGrant() || heldBytes.get() <= hardLimitBytes) {
+                return false;
+            }
+            // A consumer may rightly hold two messages: one that it is reading, and the next.
+            return bytes > 3 * owner.maxBytes() || (!isLeading && usedByOthers() > hardLimitBytes);
+        }
+
+        /** The client has sent, or read, this many bytes. */
+        public void progressed(long transferredBytes) {
+            progressBytes += transferredBytes;
+        }
+
+        /** The broker makes the client wait, so this second does not count towards a stall. */
+        public void excuse() {
+            isExcused = true;
+        }
+
+        /** Called every second: whether the connection holds memory that others wait for, and has made no progress for too long. */
+        public boolean stalls() {
+            if (reportedBytes > 0) {
+                owner.changed();
+            }
+            if (!hasAsked && (!isLeading || bytes <= FREE_BYTES || (isExcused && bytes <= SMALL_BYTES))) {
+                leaveLine();
+            }
+            if (isExcused || progressBytes >= MIN_PROGRESS_BYTES || !delaysOthers()) {
+                progressBytes = 0;
+                idleSeconds = 0;
+            } else {
+                idleSeconds++;
+            }
+            hasAsked = false;
+            isExcused = false;
+            return idleSeconds >= stallSeconds;
+        }
+
+        private boolean delaysOthers() {
+            return hasWaiters
+                    && bytes > FREE_BYTES
+                    && (isLeading || bytes > SMALL_BYTES || !hasRoom(SMALL_BYTES - bytes));
+        }
+
+        /** The connection has ended, or has given up its buffers. */
+        public void release() {
+            hold(0);
+            leaveLine();
+        }
+    }
+}
