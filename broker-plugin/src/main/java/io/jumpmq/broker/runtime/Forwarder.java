@@ -1,5 +1,6 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -134,6 +135,16 @@ final class Forwarder {
         }
     }
 
+    /** Sends a message that an operator moves. The answer comes in a call of its own. */
+    void transfer(QueuePort target, Message message, Receiver<PublishOutcome> answer) {
+        unanswered++;
+        Receiver<PublishOutcome> finish = outcome -> {
+            answer.receive(outcome);
+            countAnswer();
+        };
+        target.publish(loop, new Publication(message, 0, 0, /* retriesRefusal= */ true, 1, loop, (sent, outcome) -> loop.send(loop, finish, outcome)));
+    }
+
     /** Runs an action as soon as no message is in flight. */
     void whenAllAnswered(Runnable action) {
         onAllAnswered = action;
@@ -154,7 +165,7 @@ final class Forwarder {
 
     /** Whether another message may be sent. If not, an answer or a call of {@code onCredit} follows. */
     boolean hasCredit() {
-        return pauses == 0 && context.queues().isForwarding() && !mustAwaitCatalog() && !credit.isBlocked();
+        return !isPaused() && context.queues().isForwarding() && !mustAwaitCatalog() && !credit.isBlocked();
     }
 
     /** While a run of changes is only partly applied, the exchange may lack bindings. */
@@ -171,7 +182,11 @@ final class Forwarder {
         onCredit.run();
     }
 
-    /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
+    boolean isPaused() {
+ return pauses > 0;
+ }
+
+ /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
     boolean pause() {
         pauses++;
         loop.schedule(

@@ -1,5 +1,8 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import java.util.Optional;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
@@ -440,9 +443,8 @@ final class LocalQueue implements QueueLeader {
     }
 
     @Override
-    public void take(Loop from, Stored message, Receiver<QueueReply<Fetched>> answer) {
-        requests.describe(from, answer, () -> new Fetched(core.take(message, loop.nowMillis()), core.ready()));
-    }
+    public void transfer(Loop from, Stored message, Message returned, QueuePort target, Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
+ new Transfer(requests, core, output.forwarder(), from, answer).start(message, returned, target); }
 
     // The queue as a whole.
 

@@ -1,5 +1,8 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.management.node.ReplicaHealth;
+import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -19,6 +22,11 @@ import java.util.function.Supplier;
 
 /** Carries an operator's request from any node or router to the leader of the queue that its path names. */
 final class LeaderRequests {
+    /** How long a request waits for the end of a hand-over. */
+    private static final long HAND_OVER_MILLIS = 30_000;
+
+    private static final long RETRY_MILLIS = 50;
+
     private final Node node;
     private final ScatterGather gathering;
 
@@ -26,6 +34,11 @@ final class LeaderRequests {
     interface Request<R> {
         void send(QueueLeader leader, Loop loop, Receiver<QueueReply<R>> reply);
     }
+
+    /** A handler throws this if the queue's leader is changing and the request has had no effect. It then runs on the next leader. */
+    static final class LeaderChanging extends QueueUnreachableException { private static final long serialVersionUID = 1;
+
+ LeaderChanging(QueueRecord queue) { super(queue); } }
 
     LeaderRequests(Node node, ScatterGather gathering) {
         this.node = node;
@@ -38,37 +51,49 @@ final class LeaderRequests {
      * @param name identifies the request between nodes
      */
     Function<Call, Answer> route(String name, BiFunction<Call, QueueRecord, Answer> handler) {
-        gathering.part(name, call -> {
-            QueueRecord queue = QueueSelection.named(call);
-            if (!node.broker().queues().runs(queue)) {
-                throw HttpError.notFound();
-            }
-            return handler.apply(call, queue);
-        });
+        gathering.part(name, call -> runHere(handler, call, QueueSelection.named(call)).orElseThrow(HttpError::notFound));
         return call -> {
-            QueueRecord queue = QueueSelection.named(call);
-            if (node.broker().queues().runs(queue)) {
-                return handler.apply(call, queue);
+            long deadline = node.clock().nowMillis() + HAND_OVER_MILLIS;
+            while (true) {
+                QueueRecord queue = QueueSelection.named(call);
+                Optional<Answer> answer = node.broker().queues().runs(queue)
+                        ? runHere(handler, call, queue)
+                        : gathering.forward(name, queue.leaderNode().node(), call);
+                if (answer.isPresent()) {
+                    return answer.get();
+                } else if (queue.replicas() == null || new ReplicaHealth(node).isDown(queue) || node.clock().nowMillis() > deadline) {
+                    throw unreachable(queue);
+                }
+                Call.await(new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
             }
-            return gathering.forward(name, queue.leaderNode().node(), call).orElseThrow(() -> unreachable(queue));
         };
     }
 
-    /** Asks a queue that this node leads, and waits for its answer. */
-    <R> R ask(QueueRecord queue, Request<R> request) {
-        return send(queue, request).get();
+    /** Empty if this node does not lead the queue. */
+    private Optional<Answer> runHere(BiFunction<Call, QueueRecord, Answer> handler, Call call, QueueRecord queue) {
+        try {
+            return node.broker().queues().runs(queue) ? Optional.of(handler.apply(call, queue)) : Optional.empty();
+        } catch (LeaderChanging e) {
+            return Optional.empty();
+        }
     }
 
-    /** As {@link #ask}, but only the returned supplier waits. */
-    <R> Supplier<R> send(QueueRecord queue, Request<R> request) {
+    /** Asks a queue that this node leads, and waits for its answer. Call it only while the request has changed nothing. */
+    <R> R ask(QueueRecord queue, Request<R> request) {
+        QueueReply<R> reply = send(queue, request).get();
+ if (reply instanceof QueueReply.NotLeader<R>) { throw new LeaderChanging(queue); }
+ return reply.orThrow(queue);
+    }
+
+    /** Sends a request to a queue that this node leads. The returned supplier waits for the reply. */
+ <R> Supplier<QueueReply<R>> send(QueueRecord queue, Request<R> request) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
-        if (leader == null) {
-            throw unreachable(queue);
+        if (leader == null) { return QueueReply.NotLeader::new;
         }
         CompletableFuture<QueueReply<R>> reply = new CompletableFuture<>();
         Loop loop = node.broker().queues().loopOf(queue);
         loop.submit(local -> request.send(local, loop, reply::complete), leader);
-        return () -> Call.await(reply).orThrow(queue);
+        return () -> Call.await(reply);
     }
 
     /** A page of the messages of a queue that this node leads. */

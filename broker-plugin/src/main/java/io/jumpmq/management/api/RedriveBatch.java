@@ -1,5 +1,9 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.queue.port.QueueReply;
+import java.util.TreeSet;
+import java.util.NavigableSet;
+import java.util.NavigableMap;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
@@ -8,7 +12,7 @@ import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.redrive.ReturnRoute;
-import io.jumpmq.broker.redrive.Transfer;
+
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.node.Node;
@@ -30,12 +34,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key has one message in flight, and a queue that fails to take one gets no more in this redrive. So no message
  * overtakes an earlier one of its key.
+ *
+ * <p>A hand-over of the dead-letter queue waits for the messages in flight and refuses further ones. The batch then ends at
+ * the first refused message, and the next leader continues from there.
  */
 final class RedriveBatch {
     /** Well below the time that a forwarding node waits for the answer. */
     private static final long MAX_MILLIS = 1_000;
 
     private record QueueKey(String queue, ByteBuffer key) {}
+
+    private record Sent(long position, Supplier<QueueReply<Optional<PublishOutcome>>> reply) {}
 
     private final Node node;
     private final LeaderRequests leaders;
@@ -45,13 +54,21 @@ final class RedriveBatch {
     private final Optional<ByteBuffer> onlyKey;
     private final boolean isDryRun;
     private final Fields cursor;
-    private final Map<QueueKey, Supplier<Optional<PublishOutcome>>> inFlight = new LinkedHashMap<>();
+    private final Map<QueueKey, Sent> inFlight = new LinkedHashMap<>();
 
     /** Why a queue gets no more messages, by its name. */
     private final Map<String, String> blocked = new TreeMap<>();
 
     private final Map<String, Integer> returnedByQueue = new TreeMap<>();
-    private final Map<String, Integer> leftByReason = new TreeMap<>();
+    private final NavigableMap<Long, String> reasonsByPosition = new TreeMap<>();
+
+    /** The positions of the examined messages that are still in the dead-letter queue, or of all in a dry run. */
+    private final NavigableSet<Long> remaining = new TreeSet<>();
+
+    private int transferred;
+
+    /** Where the next batch begins. */
+    private long next;
 
     RedriveBatch(Node node, LeaderRequests leaders, Call call, QueueRecord source) {
         Fields body = KeyFields.body(call, "dry_run", "cursor");
@@ -73,18 +90,22 @@ final class RedriveBatch {
         Browsed page = leaders.browse(source, Math.max(0, cursor.number("next", 0)));
         long end = Math.min(page.end(), cursor.number("end", Long.MAX_VALUE)); // Messages that die again come after it.
         long deadline = node.clock().nowMillis() + MAX_MILLIS;
-        long next = page.next();
-        int examined = 0;
+        next = page.next();
         for (LogListener.Stored stored : page.messages()) {
-            if (stored.position() >= end || node.clock().nowMillis() > deadline) {
-                next = stored.position();
-                break;
-            }
-            examine(stored);
-            examined++;
-        }
+            if (stored.position() >= Math.min(end, next) || node.clock().nowMillis() > deadline) { next = Math.min(next, stored.position()); break; }
+remaining.add(stored.position());
+examine(stored); }
         List.copyOf(inFlight.keySet()).forEach(this::await);
-        leaders.ask(source, QueueLeader::checkpoint);
+        int examined = transferred + remaining.headSet(next).size();
+        if (examined == 0 && remaining.contains(next)) {
+            throw new LeaderRequests.LeaderChanging(source);
+        }
+        QueueReply<Long> safe = leaders.send(source, QueueLeader::checkpoint).get();
+        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // A hand-over makes the removals safe itself.
+            safe.orThrow(source);
+        }
+        Map<String, Integer> leftByReason = new TreeMap<>();
+        reasonsByPosition.headMap(next).values().forEach(reason -> leftByReason.merge(reason, 1, Integer::sum));
 
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("examined", examined);
@@ -97,32 +118,35 @@ final class RedriveBatch {
     }
 
     private void examine(LogListener.Stored stored) {
-        ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message());
+        long position = stored.position();
+ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message());
         if (onlyKey.isPresent() && (route == null || !route.key().equals(onlyKey.get()))) {
             return;
         } else if (route == null) {
-            leave("no x-death header names another queue");
+            leave(position, "no x-death header names another queue");
             return;
         } else if (route.obstacle() != null) {
-            leave(route.obstacle());
+            leave(position, route.obstacle());
             return;
         }
         QueueKey key = new QueueKey(route.queue(), route.key());
         await(key);
-        QueueRecord target;
+ if (position > next) { return; }
+ QueueRecord target;
         try {
             target = target(route);
         } catch (AmqpException e) {
-            leave(String.valueOf(e.getMessage()));
+            leave(position, String.valueOf(e.getMessage()));
             return;
         }
         String obstacle = blocked.computeIfAbsent(target.name(), name -> obstacle(target));
         if (obstacle != null) {
-            leave(obstacle);
+            leave(position, obstacle);
         } else if (isDryRun) {
             returnedByQueue.merge(key.queue, 1, Integer::sum);
         } else {
-            inFlight.put(key, leaders.send(source, new Transfer(stored, route.message(), target.port())::start));
+            LeaderRequests.Request<Optional<PublishOutcome>> transfer = (leader, loop, reply) -> leader.transfer(loop, stored, route.message(), target.port(), reply);
+inFlight.put(key, new Sent(position, leaders.send(source, transfer)));
         }
     }
 
@@ -146,22 +170,21 @@ final class RedriveBatch {
 
     /** Waits for a key's message, if one is in flight. */
     private void await(QueueKey key) {
-        Supplier<Optional<PublishOutcome>> answer = inFlight.remove(key);
-        if (answer == null) {
-            return;
-        }
-        PublishOutcome outcome = answer.get().orElse(null);
+        Sent sent = inFlight.remove(key); if (sent == null) { return; }
+QueueReply<Optional<PublishOutcome>> reply = sent.reply.get();
+if (reply instanceof QueueReply.NotLeader<?>) { next = Math.min(next, sent.position); return; }
+PublishOutcome outcome = reply.orThrow(source).orElse(null);
         if (outcome == null) {
-            leave("delivered to a consumer, or removed meanwhile");
-        } else if (outcome == PublishOutcome.ACCEPTED) {
+            leave(sent.position, "delivered to a consumer, or removed meanwhile");
+        } else if (outcome == PublishOutcome.ACCEPTED) { transferred++;
+remaining.remove(sent.position);
             returnedByQueue.merge(key.queue, 1, Integer::sum);
         } else {
             String problem = outcome == PublishOutcome.REFUSED ? "is full" : "did not confirm a message";
-            leave(blocked.computeIfAbsent(key.queue, name -> "queue '" + name + "' " + problem));
+            leave(sent.position, blocked.computeIfAbsent(key.queue, name -> "queue '" + name + "' " + problem));
         }
     }
 
-    private void leave(String reason) {
-        leftByReason.merge(reason, 1, Integer::sum);
+    private void leave(long position, String reason) { reasonsByPosition.put(position, reason);
     }
 }

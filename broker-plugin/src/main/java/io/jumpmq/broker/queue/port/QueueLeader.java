@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.port;
 
+import io.jumpmq.broker.message.Message;
+import java.util.Optional;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -57,7 +59,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
     boolean mayBeDeleted();
 
     /**
-     * Sends no more dead letters for a moment, and returns whether all earlier ones are answered. The next leader would send an
+     * Sends no more dead letters or {@linkplain #transfer transfers} for a moment, and returns whether all earlier ones are answered. The next leader would send an
      * unanswered one again.
      */
     boolean pauseDeadLetters();
@@ -65,8 +67,14 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** Reads a page of messages from a position on, and changes nothing. From any loop. */
     void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer);
 
-    /** As {@link #get}, for a message that was browsed. It fetches nothing unless that is ready. From any loop. */
-    void take(Loop from, Stored message, Receiver<QueueReply<Fetched>> answer);
+    /**
+     * Moves a browsed message straight to another queue, and drops it after that queue's confirm: a crash can duplicate it, but not
+     * lose it. Answers with the target's outcome, or with none if the message is not ready. While {@linkplain #pauseDeadLetters
+     * paused}, it answers as if it had resigned. From any loop.
+     *
+     * @param returned the message as the target gets it
+     */
+    void transfer(Loop from, Stored message, Message returned, QueuePort target, Receiver<QueueReply<Optional<PublishOutcome>>> answer);
 
     /**
      * Cancels all consumers as moved, without auto-delete, and releases all unsettled deliveries. The queue goes on serving. For a move

@@ -4,7 +4,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
 /** A queue exists, but its leader does not answer. */
-public final class QueueUnreachableException extends AmqpException {
+public class QueueUnreachableException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
     /** @param queue as people call it */
