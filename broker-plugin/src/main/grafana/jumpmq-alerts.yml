@@ -222,7 +222,7 @@ groups:
           description: "Consumers continue. Add consumers, memory or disk space; 'jumpmq ctl status' shows which alarm is set."
       - alert: JumpMqMessagesDropped
         # The reasons left out follow from rules and actions that users have chosen.
-        expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|purged|queue_deleted|shutdown"}[5m]) > 0
+        expr: increase(jumpmq_messages_dropped_total{reason!~"unroutable|expired|maxlen|rejected|delivery_limit|duplicate|purged|queue_deleted|shutdown"}[5m]) > 0
         labels:
           severity: warning
         annotations:

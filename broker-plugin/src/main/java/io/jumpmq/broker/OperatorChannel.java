@@ -1,5 +1,8 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.queue.dedup.MessageId;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -35,6 +38,7 @@ import java.util.function.Function;
  */
 public final class OperatorChannel {
     private static final String NAME = "management";
+    private static final String NEEDS_UPGRADE = "a node of an earlier release could discard it as a duplicate: finish the upgrade first";
 
     private final Broker broker;
     private final Loop ownerLoop;
@@ -169,8 +173,13 @@ public final class OperatorChannel {
             }
             try {
                 QueuePort[] queues = publisher.route(move.exchange(), message);
-                Runnable unroutable =
-                        () -> putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
+                if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
+    message = Exemption.grant(message);
+} else if (mayBeDiscarded(message, publisher, queues)) {
+    putBack(queue, delivery, new Move.Outcome(moved, NEEDS_UPGRADE), done);
+    return;
+}
+Runnable unroutable = () -> putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
                 send(
                         publisher,
                         move.vhost(),
@@ -193,7 +202,11 @@ public final class OperatorChannel {
         });
     }
 
-    private static String whyNot(PublishOutcome outcome) {
+    private static boolean mayBeDiscarded(Message message, Publisher publisher, QueuePort[] queues) {
+ return publisher.idSources(message, queues).stream().anyMatch(source -> MessageId.of(message.header(), source) != null);
+ }
+
+ private static String whyNot(PublishOutcome outcome) {
         return outcome == PublishOutcome.REFUSED
                 ? "a queue refuses it: it is full"
                 : "a queue cannot be reached, and may have it or not";

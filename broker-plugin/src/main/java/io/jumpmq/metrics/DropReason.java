@@ -9,6 +9,7 @@ public enum DropReason {
     MAXLEN(false, "the queue was at its length limit"),
     REJECTED(false, "a consumer rejected without requeue and the queue has no dead-letter exchange"),
     DELIVERY_LIMIT(false, "the delivery limit was reached and the queue has no dead-letter exchange"),
+    DUPLICATE(false, "the queue's deduplication window had the message's id"),
     PURGED(false, "the queue was purged"),
     QUEUE_DELETED(false, "the queue was deleted"),
     SHUTDOWN(false, "the node stopped, and the message or its queue was transient"),

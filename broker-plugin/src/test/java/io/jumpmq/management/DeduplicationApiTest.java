@@ -136,6 +136,40 @@ class DeduplicationApiTest {
     }
 
     @Test
+    void movedMessagesPassTheWindowAndShowNoMark() throws Exception {
+        for (String queue : List.of("q", "parked")) {
+            channel.queueDeclare(queue, true, false, false, Map.of("x-deduplication-window", 3_600_000));
+        }
+        publish("q", 3);
+
+        for (String route : List.of("q parked", "parked q", "q q")) {
+            String[] queues = route.split(" ", -1);
+            String move = "{\"exchange\": \"amq.default\", \"routing_key\": \"" + queues[1] + "\", \"count\": 3}";
+            Api.of(broker).post("queues/%2f/" + queues[0] + "/move", move).expect(200);
+            assertThat(channel.messageCount(queues[1])).as(route).isEqualTo(3);
+        }
+
+        publish("q", 3);
+        assertThat(Api.of(broker).get("overview").json().at("/message_drops/duplicate").asInt()).isEqualTo(3);
+        assertThat(channel.basicGet("q", true).getProps().getHeaders()).isNull();
+    }
+
+    @Test
+    void aCopyOnAnotherChannelPassesUntilTheAcknowledgementIsCommitted() throws Exception {
+        channel.queueDeclare("q", true, false, false, Map.of("x-deduplication-window", 3_600_000));
+        publish("q", 1);
+        Channel consumer = connection.createChannel();
+        consumer.txSelect();
+        consumer.basicAck(consumer.basicGet("q", false).getEnvelope().getDeliveryTag(), false);
+
+        publish("q", 1);
+        consumer.txCommit();
+        publish("q", 1);
+
+        assertThat(channel.messageCount("q")).isOne();
+    }
+
+    @Test
     void anInvalidWindowIsRefusedAndThePluginsArgumentNamesThisOne() throws Exception {
         for (Object window : List.of(0, -1, "soon", 1.5, true, Long.MAX_VALUE)) {
             Map<String, Object> arguments = Map.of("x-deduplication-window", window);

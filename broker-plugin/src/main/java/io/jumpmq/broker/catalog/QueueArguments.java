@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.queue.settings.IdSource;
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -134,9 +136,12 @@ public final class QueueArguments {
                 consumerTimeout(),
                 declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
                 RetryArguments.settings(declared, policy),
-                QueueOption.DEDUPLICATION_WINDOW.value(declared.arguments(), policy) instanceof Long millis
-                        ? millis
-                        : 0);
+                deduplication());
+    }
+
+    private DeduplicationSettings deduplication() {
+        long window = QueueOption.DEDUPLICATION_WINDOW.value(arguments, policy) instanceof Long millis ? millis : 0;
+        return new DeduplicationSettings(window, IdSource.DEFAULT);
     }
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */

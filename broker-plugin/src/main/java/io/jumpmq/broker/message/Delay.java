@@ -23,7 +23,8 @@ public final class Delay {
         return new Message(message.exchange(), message.routingKey(), header, message.body());
     }
 
-    private static long number(@Nullable Object value) {
+    /** The value of a header that holds a duration as a number or as text; 0 for any other value. */
+    public static long number(@Nullable Object value) {
         if (value instanceof LongString text) {
             try {
                 return Long.parseLong(text.toString());

@@ -62,8 +62,11 @@ final class Intake {
             @Nullable PublishTicket ticket,
             long nowMillis) {
         MessageId id = window.idOf(message);
-        if (id != null && window.discard(id, message, ticket, nowMillis)) {
-            return true;
+        if (id != null && window.knows(id, message, nowMillis)) {
+            if (window.discard(message, ticket)) {
+                return true;
+            }
+            id = null; // The window keeps the id of the original.
         }
         if (wouldOverflow(settings, message)) {
             refuse(settings, message, ticket, nowMillis);

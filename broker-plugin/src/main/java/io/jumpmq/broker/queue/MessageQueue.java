@@ -133,7 +133,7 @@ public final class MessageQueue {
         this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
         this.deliveries = new Deliveries(
                 ready, feed, unacked, deliveryMemory, consumers, deadLetters, retries, storage, counters);
-        this.window = new Deduplication(settings.deduplicationMillis(), storage, output, counters);
+        this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
         this.statistics =
@@ -172,6 +172,11 @@ public final class MessageQueue {
         return false;
     }
 
+    /** Whether the deduplication window would discard a message. */
+    public boolean isDuplicate(Message message, long nowMillis) {
+        return window.isDuplicate(message, nowMillis);
+    }
+
     /** New messages get no lower position than this. */
     public void publishFrom(long position) {
         storage.continueFrom(position);
@@ -196,7 +201,10 @@ public final class MessageQueue {
         return storage.takeOldestRemoved();
     }
 
-    // Messages out.
+    /** No message with a higher position has left for good. */
+ public long newestRemoved() { return storage.newestRemoved(); }
+
+ // Messages out.
 
     /** Holds back its newer messages while an ordered ring changes. */
     public Gate gate() {
@@ -425,7 +433,7 @@ public final class MessageQueue {
         }
         settings = next;
         if (!isClosed) {
-            window.adopt(next.deduplicationMillis(), nowMillis);
+            window.adopt(next.deduplication(), nowMillis);
             gate.adopt(next);
             feed.adopt(next, nowMillis);
             retries.adopt(next, nowMillis);

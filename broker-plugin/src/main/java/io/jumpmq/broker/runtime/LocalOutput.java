@@ -180,6 +180,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     @Override
+    public void discardedDuplicate() {
+        context.counters().drops().count(DropReason.DUPLICATE, queue, 1);
+    }
+
+    @Override
     public void report(QueueEvent event) {
         context.queues().report(queue, event);
     }

@@ -1,5 +1,8 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.settings.IdSource;
+import java.util.HashSet;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -141,6 +144,24 @@ public final class Publisher {
         }
         return IntStream.range(0, rerouting.visited().size())
                 .noneMatch(i -> rerouting.visited().get(i) instanceof ExchangeRecord passed && passed.hasRing());
+    }
+
+    /** Where the deduplication windows that a message meets look for its id: in these queues, and after its delay. */
+    public Set<IdSource> idSources(Message message, QueuePort[] queues) {
+        Set<IdSource> sources = Set.of();
+        for (QueuePort port : queues) {
+            QueueRecord queue = vhost.queue(port.name());
+            if (queue != null && (queue.isHolding() || queue.settings().deduplication().isEnabled())) {
+                sources = sources.isEmpty() ? new HashSet<>() : sources;
+                sources.add(queue.settings().deduplication().ids());
+                ExchangeRecord delayed = queue.isHolding() ? vhost.exchange(String.valueOf(queue.delayedExchange())) : null;
+                if (delayed != null) {
+                    vhost.routeDue(delayed, message, rerouting);
+                    Forwarder.queues(rerouting).map(due -> due.settings().deduplication().ids()).forEach(sources::add);
+                }
+            }
+        }
+        return sources;
     }
 
     /** Counts a message that goes to so many queues, at least one. */

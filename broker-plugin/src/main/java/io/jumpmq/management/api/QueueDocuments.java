@@ -179,7 +179,7 @@ final class QueueDocuments {
         map.put("messages_unacknowledged_ram", figures.unacknowledged());
         map.put("messages_paged_out", figures.pagedOut());
         map.put("messages_persistent", figures.persistent());
-        if (queue.settings().deduplicationMillis() > 0) {
+        if (queue.settings().deduplication().isEnabled()) {
             map.put("deduplication", deduplication(queue, figures.counters()));
         }
         statistics.describe(map, queue, figures, ranges);
@@ -188,7 +188,7 @@ final class QueueDocuments {
 
     private static Map<String, Long> deduplication(QueueRecord queue, QueueCounters counters) {
         Map<String, Long> map = new LinkedHashMap<>();
-        map.put("window", queue.settings().deduplicationMillis());
+        map.put("window", queue.settings().deduplication().windowMillis());
         map.put("effective_window", counters.windowMillis);
         map.put("ids", counters.ids);
         map.put("evicted_ids", counters.evictedIds);

@@ -14,7 +14,7 @@ record DeduplicationMetrics(Node node) {
     void addTo(MetricFamilies families) {
         List<QueueRecord> queues = node.broker().catalog().vhosts().stream()
                 .flatMap(vhost -> vhost.queues().stream())
-                .filter(queue -> queue.settings().deduplicationMillis() > 0
+                .filter(queue -> queue.settings().deduplication().isEnabled()
                         && node.broker().queues().runs(queue))
                 .sorted(Comparator.comparingLong(QueueRecord::id))
                 .toList();

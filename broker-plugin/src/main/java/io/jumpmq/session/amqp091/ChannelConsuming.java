@@ -377,7 +377,8 @@ final class ChannelConsuming {
                 .forEach(consumer -> leaving.computeIfAbsent(consumer.queue(), unused -> new ArrayList<>())
                         .add(consumer.number()));
         settling.takeAll((tag, unacked) -> {
-            connection.ackBarrier().forget(unacked.queue());
+            unacked.hold().release();
+connection.ackBarrier().forget(unacked.queue());
             if (!unacked.isTakenBack()) {
                 unsettled
                         .computeIfAbsent(unacked.port(), unused -> new ArrayList<>())

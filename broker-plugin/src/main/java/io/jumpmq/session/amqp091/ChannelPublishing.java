@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.broker.queue.forward.DeadLetter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.amqp.EncodedProperties;
@@ -98,6 +99,7 @@ final class ChannelPublishing {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
         QueuePort[] queues = publisher.route(to.exchange, message);
+ message = connection.ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
         if (connection.gate().blocks(queues)) {
             connection.gate().park(new ParkedMessage(to, message, queues), 0);
         } else {
@@ -220,7 +222,7 @@ final class ChannelPublishing {
     }
 
     private void giveBack(Message message, String why) {
-        channel.<Message>guarded(returned -> writer.giveBack(returned, why)).receive(message);
+        channel.<Message>guarded(returned -> writer.giveBack(returned, why)).receive(DeadLetter.forClients(message));
     }
 
     /** Publishes a message of a transaction: to those queues that still, or again, have these names. */

@@ -1,12 +1,13 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery that waits for its acknowledgement. */
-record Unacked(Source source, Delivery delivery, long deliveredMillis) {
+record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliveries.Hold hold) {
     /** Who was given it: a consumer, or somebody who fetched it. */
     interface Source {
         QueueRecord queueRecord();

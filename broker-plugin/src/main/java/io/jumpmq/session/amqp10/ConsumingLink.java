@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -86,7 +87,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private boolean late;
 
     /** What proton knows a delivery by that waits for its outcome. */
-    private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore) {}
+    private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
 
     /** A delivery that is to be written when the client can take it. */
     record Waiting(ConsumingLink link, Delivery delivery) {
@@ -210,6 +211,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void settle(Unsettled unsettled, Settlement how) {
+ unsettled.hold.release();
         session.settle(record, queue, unsettled.delivery, how, unsettled.parkedBefore);
     }
 
@@ -346,7 +348,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             out.setContext(new Unsettled(
                     delivery.withoutBody(),
                     loop.nowMillis(),
-                    session.connection().ackBarrier().parkedSoFar()));
+                    session.connection().ackBarrier().parkedSoFar(), session.connection().ackBarrier().deliveries().add(message)));
             link.advance();
         }
         wrote(message.footprint());
@@ -403,7 +405,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         List<Delivery> unsettled = new ArrayList<>();
         for (var delivery = link.head(); delivery != null; delivery = delivery.next()) {
             if (delivery.getContext() instanceof Unsettled ours) {
-                session.connection().ackBarrier().forget(record);
+                ours.hold.release();
+session.connection().ackBarrier().forget(record);
                 unsettled.add(ours.delivery);
             }
         }

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.settings.IdSource;
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
@@ -25,7 +27,7 @@ final class Rules {
     private boolean singleActiveConsumer;
     private @Nullable ElasticSettings elastic;
     private RetrySettings retry = RetrySettings.NONE;
-    private long deduplicationMillis;
+    private DeduplicationSettings deduplication = DeduplicationSettings.NONE;
 
     static Rules plain() {
         return new Rules();
@@ -118,7 +120,7 @@ final class Rules {
     }
 
     Rules deduplicating(long windowMillis) {
-        deduplicationMillis = windowMillis;
+        deduplication = new DeduplicationSettings(windowMillis, IdSource.DEFAULT);
         return this;
     }
 
@@ -141,6 +143,6 @@ final class Rules {
                 OptionalLong.empty(),
                 elastic,
                 retry,
-                deduplicationMillis);
+                deduplication);
     }
 }

@@ -1,5 +1,8 @@
 package io.jumpmq.cluster.failover;
 
+import io.jumpmq.metrics.DropReason;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import java.util.HashMap;
 import static io.jumpmq.cluster.ThreeBrokers.LEADER;
 import static io.jumpmq.cluster.ThreeBrokers.STABLE;
 import static io.jumpmq.cluster.ThreeBrokers.THIRD;
@@ -124,6 +127,87 @@ class DeduplicationFailoverTest extends FailoverScenario {
         send(0, 16, MessageProperties.NONE);
 
         assertThat(take()).isEqualTo(numbers(10, 16));
+    }
+
+    private static MessageProperties withId(String id, Map<String, Object> more) {
+        Map<String, Object> headers = new HashMap<>(more);
+        headers.put("x-deduplication-header", id);
+        return SimulatedClient.PERSISTENT.with(FieldTable.of(headers));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "later"})
+    void onlyTheConnectionThatHoldsAMessageMayPublishItAgain(String exchange) {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        RecordingClient holder = connect(THIRD).confirming();
+        FieldTable fanout = FieldTable.of(Map.of("x-delayed-type", "fanout"));
+        holder.call(new Method.ExchangeDeclare("later", "x-delayed-message", false, true, false, false, false, fanout), Method.ExchangeDeclareOk.class);
+        holder.call(new Method.QueueBind(Q, "later", "", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        send(0, 2);
+        holder.consume(Q, 0, false).awaitDeliveries(2);
+        holder.send(new Method.BasicAck(1, false));
+        MessageProperties retry = withId("1", Map.of("x-delay", 100));
+
+        connect().peer.publish(1, exchange, Q, retry, "by another connection");
+        holder.peer.publish(1, exchange, Q, withId("0", Map.of("x-delay", 100)), "of a settled message");
+        holder.peer.publish(1, exchange, Q, retry, "retry");
+        holder.ackAll();
+        holder.peer.publish(1, exchange, Q, retry, "too late");
+        cluster.run(2_000);
+
+        assertThat(holder.bodies()).containsExactly("0", "1", "retry");
+        assertThat(holder.deliveries.get(2).content().properties().headers().has(Exemption.HEADER)).isFalse();
+        assertThat(cluster.node(LEADER).broker().counters().drops().total(DropReason.DUPLICATE)).isEqualTo(3);
+    }
+
+    @Test
+    void aCopyReturnsThroughARetryQueueThatAConsumerServes() {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        cluster.declare(THIRD, "retry", false, ARGUMENTS);
+        RecordingClient worker = connect().consume(Q, 0, false);
+        RecordingClient relay = connect(LEADER).consume("retry", 0, false);
+        send(0, 1);
+        for (int round = 1; round <= 2; round++) {
+            worker.awaitDeliveries(round);
+            send(worker, "retry").ackAll();
+            relay.awaitDeliveries(round);
+            send(relay, Q).ackAll();
+        }
+        worker.awaitDeliveries(3);
+    }
+
+    private RecordingClient send(RecordingClient holder, String queue) {
+        return holder.publish(queue, List.of("0"), withId("0", Map.of()));
+    }
+
+    @Test
+    void aClosedChannelHoldsNothing() {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        send(0, 1);
+        RecordingClient client = connect();
+        client.call(new Method.BasicGet(Q, false), Method.BasicGetOk.class);
+        client.call(new Method.ChannelClose(200, "", 0, 0), Method.ChannelCloseOk.class);
+        client.call(new Method.ChannelOpen(), Method.ChannelOpenOk.class);
+        send(client, Q);
+
+        assertThat(take()).containsExactly("0");
+    }
+
+    @Test
+    void aMessageShortensTheWindowForItsOwnIdAlsoForTheNextLeader() {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        MessageProperties brief = withId("brief", Map.of("x-cache-ttl", 2_000));
+        send(0, 1);
+        connect().confirming().publish(Q, List.of("a", "b"), brief).awaitConfirms();
+        cluster.run(2_100);
+        connect().confirming().publish(Q, List.of("c", "d"), brief).awaitConfirms();
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        cluster.run(2_200);
+        connect().confirming().publish(Q, List.of("e", "f"), brief).awaitConfirms();
+        send(0, 1);
+
+        assertThat(take()).containsExactly("0", "a", "c", "e");
     }
 
     @Test

@@ -27,6 +27,9 @@ public interface QueueOutput extends ForwardOutput {
     /** The queue has discarded a message without dead-lettering it or refusing it to its publisher. */
     default void dropped(DeathReason reason) {}
 
+    /** The deduplication window has discarded a message. */
+    default void discardedDuplicate() {}
+
     /**
      * Reserves memory for a load from the log. If that is refused, {@code MessageQueue.tick} is called once memory has been released.
      *

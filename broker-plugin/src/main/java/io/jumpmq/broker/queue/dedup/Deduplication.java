@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.dedup;
 
+import io.jumpmq.broker.message.Delay;
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
@@ -29,6 +31,9 @@ public final class Deduplication {
 
     private static final long NEVER = Long.MAX_VALUE;
 
+    /** The header by which a message shortens the window for its own id, as in LavinMQ. */
+    private static final String TTL_HEADER = "x-cache-ttl";
+
     private final QueueStorage storage;
     private final QueueOutput output;
     private final QueueCounters counters;
@@ -39,44 +44,58 @@ public final class Deduplication {
     /** The publishers of duplicates, until the log is safe. */
     private final ArrayDeque<PublishTicket> waiting = new ArrayDeque<>(0);
 
-    private long windowMillis;
+    private DeduplicationSettings settings;
     private long maxIds = IdSet.CHUNK_IDS;
     private long sweepAtMillis = NEVER;
 
     /** When the last id was accepted that the limit has evicted. */
     private long evictedMillis = Long.MIN_VALUE;
 
-    /** @param windowMillis 0: the queue does not deduplicate */
-    public Deduplication(long windowMillis, QueueStorage storage, QueueOutput output, QueueCounters counters) {
-        this.windowMillis = windowMillis;
+    public Deduplication(DeduplicationSettings settings, QueueStorage storage, QueueOutput output, QueueCounters counters) {
+        this.settings = settings;
         this.storage = storage;
         this.output = output;
         this.counters = counters;
         this.log = new IdLog(persistentIds, storage.states());
         storage.beforeRemoval(log::beforeRemoval);
-        counters.windowMillis = windowMillis;
+        counters.windowMillis = settings.windowMillis();
     }
 
     /** Applies a new window, also to the ids that the queue has. */
-    public void adopt(long nextWindowMillis, long nowMillis) {
+    public void adopt(DeduplicationSettings next, long nowMillis) {
         expire(nowMillis);
-        windowMillis = nextWindowMillis;
+        settings = next;
         sweep(nowMillis);
     }
 
     /** Null if the message has no id, or the queue does not deduplicate. */
     public @Nullable MessageId idOf(Message message) {
-        return windowMillis == 0 ? null : MessageId.of(message.header());
+        return settings.isEnabled() ? MessageId.of(message.header(), settings.ids()) : null;
     }
 
-    /** Returns whether a message is a duplicate. If so, confirms it once the first message is safe. */
-    public boolean discard(MessageId id, Message message, @Nullable PublishTicket ticket, long nowMillis) {
+    /** Whether the window has a message's id. */
+    public boolean knows(MessageId id, Message message, long nowMillis) {
         expire(nowMillis);
-        boolean isKnown = persistentIds.contains(id) || (!storage.isPersistent(message) && transientIds.contains(id));
-        if (!isKnown) {
+        long start = startMillis(nowMillis);
+        return persistentIds.contains(id, start) || (!storage.isPersistent(message) && transientIds.contains(id, start));
+    }
+
+    /** Whether {@link #discard} would discard a message. */
+    public boolean isDuplicate(Message message, long nowMillis) {
+        MessageId id = idOf(message);
+        return id != null && knows(id, message, nowMillis) && !Exemption.isGranted(message);
+    }
+
+    /**
+     * Discards a message whose id the window {@link #knows}, and confirms it once the first message is safe. Returns
+     * false, and does nothing, if the message has an {@link Exemption}.
+     */
+    public boolean discard(Message message, @Nullable PublishTicket ticket) {
+        if (Exemption.isGranted(message)) {
             return false;
         }
         counters.duplicates++;
+        output.discardedDuplicate();
         if (ticket != null) {
             waiting.add(ticket);
             storage.log().whenSafe(() -> PublishTicket.accept(waiting.poll()));
@@ -97,15 +116,28 @@ public final class Deduplication {
         if (entry.persistent) {
             log.appended(entry.position());
         }
-        add(entry.persistent ? persistentIds : transientIds, id, nowMillis);
-        sweepAtMillis = Math.min(sweepAtMillis, nowMillis + SWEEP_MILLIS);
+        add(entry.persistent ? persistentIds : transientIds, id, nowMillis - shortening(entry.message()));
+ sweepAtMillis = Math.min(sweepAtMillis, nowMillis + SWEEP_MILLIS);
         report(nowMillis);
+    }
+
+    /** By how much a message shortens the window. Its id is kept as if it had been accepted that much earlier. */
+    long shortening(Message message) {
+        Object value = message.header().header(TTL_HEADER);
+        long ttl = value == null ? 0 : Delay.number(value);
+        return ttl > 0 ? Math.max(0, settings.windowMillis() - ttl) : 0;
+    }
+
+    /** The window has the ids that were accepted after this time. */
+    private long startMillis(long nowMillis) {
+        return nowMillis - settings.windowMillis();
     }
 
     /** Takes an id that the log has, perhaps twice, and perhaps from a node whose clock is ahead. */
     void restore(MessageId id, boolean persistent, long acceptedMillis, long nowMillis) {
         IdSet ids = persistent ? persistentIds : transientIds;
-        if (acceptedMillis > nowMillis - windowMillis && !ids.contains(id)) {
+        long start = startMillis(nowMillis);
+ if (acceptedMillis > start && !ids.contains(id, start)) {
             add(ids, id, Math.min(acceptedMillis, nowMillis));
         }
     }
@@ -130,20 +162,20 @@ public final class Deduplication {
     private void evict() {
         while (size() > maxIds) {
             IdSet older = persistentIds.oldestMillis() < transientIds.oldestMillis() ? persistentIds : transientIds;
-            evictedMillis = older.oldestMillis();
+            evictedMillis = Math.max(evictedMillis, older.oldestMillis());
             older.removeOldest();
             counters.evictedIds++;
         }
     }
 
     private void expire(long nowMillis) {
-        persistentIds.removeUntil(nowMillis - windowMillis);
-        transientIds.removeUntil(nowMillis - windowMillis);
+        persistentIds.removeUntil(startMillis(nowMillis));
+        transientIds.removeUntil(startMillis(nowMillis));
     }
 
     private void report(long nowMillis) {
         counters.ids = size();
-        counters.windowMillis = nowMillis - Math.max(evictedMillis, nowMillis - windowMillis);
+        counters.windowMillis = nowMillis - Math.max(evictedMillis, startMillis(nowMillis));
     }
 
     public long nextDeadline() {

@@ -52,7 +52,7 @@ public final class IdRecovery {
         boolean wasAccepted = !stored.isState() && stored.persistent() && stored.death() == null;
         MessageId id = wasAccepted ? window.idOf(stored.message()) : null;
         if (id != null) {
-            window.restore(id, true, pageMillis + IdLog.TAIL_MILLIS, nowMillis);
+            window.restore(id, true, pageMillis + IdLog.TAIL_MILLIS - window.shortening(stored.message()), nowMillis);
             window.log.appended(stored.position());
         }
     }

@@ -52,7 +52,8 @@ final class IdSet {
         return chunkCount * CHUNK_IDS * WORDS * Long.BYTES + (long) table.length * Integer.BYTES;
     }
 
-    boolean contains(MessageId id) {
+    /** Whether the id was last added with a later time than the given one. */
+    boolean contains(MessageId id, long afterMillis) {
         if (size() == 0) {
             return false;
         }
@@ -62,8 +63,7 @@ final class IdSet {
             sequence -= distance;
             long[] chunk = chunk(sequence);
             int at = offset(sequence);
-            if (chunk[at] == id.high() && chunk[at + 1] == id.low()) {
-                return true;
+            if (chunk[at] == id.high() && chunk[at + 1] == id.low()) { return millis(sequence) > afterMillis;
             }
             distance = chunk[at + 2] & DISTANCE_MASK;
         }
@@ -107,7 +107,7 @@ final class IdSet {
         }
     }
 
-    /** Removes the ids from this time or earlier, and shrinks a table that is mostly unused. */
+    /** Removes the oldest ids up to the first with a later time, and shrinks a table that is mostly unused. */
     void removeUntil(long millis) {
         while (size() > 0 && millis(first) <= millis) {
             removeOldest();

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.queue.dedup;
 
+import io.jumpmq.broker.queue.settings.IdSource;
+import java.util.Objects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.dynatrace.hash4j.hashing.HashValue128;
@@ -13,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The XXH3-128 hash of a message's id. It is stored, so its derivation must not change. */
 public record MessageId(long high, long low) {
-    private static final String HEADER = "x-deduplication-header";
     private static final Hasher128 HASHER = Hashing.xxh3_128();
 
     /** Null if the message has no id, or an empty one. A dead letter has none, since it may return to its queue. */
-    static @Nullable MessageId of(MessageHeader header) {
+    public static @Nullable MessageId of(MessageHeader header, IdSource source) {
         FieldTable headers = header.headers();
-        if (headers.has("x-death")) {
-            return null;
-        }
-        Object value = headers.get(HEADER);
+ return headers.has("x-death") ? null : of(header, headers, source); }
+
+ /** As {@link #of(MessageHeader, IdSource)}, but also for a dead letter, whose copy may lack {@code x-death}. */
+ public static @Nullable MessageId ofOriginal(MessageHeader header, IdSource source) { return of(header, header.headers(), source); }
+
+ private static @Nullable MessageId of(MessageHeader header, FieldTable headers, IdSource source) { Object value = headers.get(Objects.requireNonNullElse(source.header(), IdSource.DEFAULT_HEADER));
         byte[] id = value == null ? null : bytes(value);
-        if (id == null || id.length == 0) {
-            id = header.messageIdBytes();
+        if ((id == null || id.length == 0) && source.header() == null) { id = header.messageIdBytes();
         }
         if (id == null || id.length == 0) {
             return null;
@@ -43,6 +45,6 @@ public record MessageId(long high, long low) {
         }
         return value instanceof Number
                 ? value.toString().getBytes(UTF_8)
-                : FieldTable.of(Map.of(HEADER, value)).encoded();
+                : FieldTable.of(Map.of(IdSource.DEFAULT_HEADER, value)).encoded();
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.forward;
 
+import io.jumpmq.broker.queue.dedup.Exemption;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
@@ -41,7 +42,7 @@ public final class DeadLetter {
     public static final String PATH = "x-death-path";
 
     /** The headers that must not leave the broker. */
-    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH, ForwardReceipts.HEADER);
+    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH, ForwardReceipts.HEADER, Exemption.HEADER);
 
     private static final String DEATHS = "x-death";
     private static final String COUNT = "count";

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty: as long as the server says,
  *     0: for ever
  * @param elastic null unless it spreads keys over its consumers
- * @param deduplicationMillis how long a message id marks later messages as duplicates; 0: not at all
  */
 public record QueueSettings(
         boolean quorum,
@@ -44,7 +43,7 @@ public record QueueSettings(
         OptionalLong consumerTimeoutMillis,
         @Nullable ElasticSettings elastic,
         RetrySettings retry,
-        long deduplicationMillis) {
+        DeduplicationSettings deduplication) {
 
     /** A queue that is not elastic. */
     public QueueSettings(
@@ -80,8 +79,7 @@ public record QueueSettings(
                 singleActiveConsumer,
                 consumerTimeoutMillis,
                 null,
-                RetrySettings.NONE,
-                0);
+                RetrySettings.NONE, DeduplicationSettings.NONE);
     }
 
     /** What is dropped or refused when a queue is full. */
@@ -107,7 +105,9 @@ public record QueueSettings(
         return elastic != null || retry.isEnabled();
     }
 
-    /** Whether they differ in nothing that is fixed when a queue is declared. */
+    public long deduplicationMillis() { return deduplication.windowMillis(); }
+
+ /** Whether they differ in nothing that is fixed when a queue is declared. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable
                 && autoDelete == next.autoDelete

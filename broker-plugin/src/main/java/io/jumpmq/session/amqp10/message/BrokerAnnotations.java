@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp10.message;
 
+import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.ValueWriter;
@@ -38,7 +39,7 @@ public final class BrokerAnnotations {
             DELIVERY_COUNT,
             DURABLE_OMITTED,
             FAILURES_BEFORE_DEATH,
-            DeadLetter.PATH);
+            DeadLetter.PATH, Exemption.HEADER);
 
     private static final byte[] ONLY_DURABLE_OMITTED = withDurableOmitted(new MapSection());
 

@@ -26,7 +26,7 @@ class IdSetTest {
             first = round % 10 == 0 ? all.size() : random.nextInt(first, all.size());
             set.removeUntil(START + first);
 
-            assertThat(all.stream().filter(set::contains).toList())
+            assertThat(all.stream().filter(id -> set.contains(id, Long.MIN_VALUE)).toList())
                     .as("seed %d", seed)
                     .isEqualTo(all.subList(first, all.size()));
             assertThat(set.bytes()).isLessThanOrEqualTo(40L * set.size() + 14_000);
@@ -39,8 +39,8 @@ class IdSetTest {
         set.add(new MessageId(0, 0), START);
 
         for (long other = 1; other < 5_000; other++) {
-            assertThat(set.contains(new MessageId(other, 0))).isFalse();
-            assertThat(set.contains(new MessageId(0, other))).isFalse();
+            assertThat(set.contains(new MessageId(other, 0), Long.MIN_VALUE)).isFalse();
+            assertThat(set.contains(new MessageId(0, other), Long.MIN_VALUE)).isFalse();
         }
     }
 }

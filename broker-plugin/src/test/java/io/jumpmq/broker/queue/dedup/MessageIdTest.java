@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.dedup;
 
+import io.jumpmq.broker.queue.settings.IdSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,7 +27,7 @@ class MessageIdTest {
         MessageProperties properties = new MessageProperties(
                 null, null, headers, null, null, null, null, null, messageId, null, null, null, null, null);
         return MessageId.of(
-                format.message("", new byte[0], properties, new byte[0]).header());
+                format.message("", new byte[0], properties, new byte[0]).header(), IdSource.DEFAULT);
     }
 
     @ParameterizedTest

@@ -1,0 +1,100 @@
+package io.jumpmq.session;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import io.jumpmq.broker.queue.dedup.MessageId;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.settings.IdSource;
+import io.jumpmq.broker.runtime.Publisher;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deliveries that a connection has not settled, on all its channels and links. A publish with the id of one of them
+ * is a copy, such as a retry, and not a resend. Belongs to the connection's loop.
+ *
+ * <p>The deliveries form a list. Their ids are computed only once the connection publishes to a queue that deduplicates.
+ */
+public final class HeldDeliveries {
+    /** How many deliveries have each id, for each source of ids that a publish has needed. */
+    private final Map<IdSource, Map<MessageId, Integer>> ids = new HashMap<>(0);
+
+    private @Nullable Hold newest;
+
+    /** One delivery. */
+    public final class Hold {
+        private final MessageHeader header;
+        private @Nullable Hold older;
+        private @Nullable Hold newer;
+
+        private Hold(MessageHeader header) {
+            this.header = header;
+        }
+
+        /** The delivery is settled, or has returned to its queue. Further calls have no effect. */
+        public void release() {
+            if (newer != null) {
+                newer.older = older;
+            } else if (newest == this) {
+                newest = older;
+            } else {
+                return;
+            }
+            if (older != null) {
+                older.newer = newer;
+            }
+            older = null;
+            newer = null;
+            count(-1);
+        }
+
+        private void count(int change) {
+            if (!ids.isEmpty()) {
+                ids.forEach((source, counts) -> count(source, counts, change));
+            }
+        }
+
+        private void count(IdSource source, Map<MessageId, Integer> counts, int change) {
+            MessageId id = MessageId.ofOriginal(header, source);
+            if (id != null) {
+                counts.merge(id, change, (before, added) -> before + added == 0 ? null : before + added);
+            }
+        }
+    }
+
+    /** The client gets a message that it has to settle. */
+    public Hold add(Message message) {
+        Hold hold = new Hold(message.header());
+        hold.older = newest;
+        if (newest != null) {
+            newest.newer = hold;
+        }
+        newest = hold;
+        hold.count(1);
+        return hold;
+    }
+
+    /** A message that the client publishes to these queues, with an {@link Exemption} if it is a copy that needs one. */
+    public Message exemptIfCopy(Message message, Publisher publisher, QueuePort[] queues) {
+        if (newest == null) {
+            return message;
+        }
+        for (IdSource source : publisher.idSources(message, queues)) {
+            MessageId id = MessageId.of(message.header(), source);
+            if (id != null && ids.computeIfAbsent(source, this::index).containsKey(id)) {
+                return Exemption.grant(message);
+            }
+        }
+        return message;
+    }
+
+    private Map<MessageId, Integer> index(IdSource source) {
+        Map<MessageId, Integer> counts = new HashMap<>();
+        for (Hold hold = newest; hold != null; hold = hold.older) {
+            hold.count(source, counts, 1);
+        }
+        return counts;
+    }
+}

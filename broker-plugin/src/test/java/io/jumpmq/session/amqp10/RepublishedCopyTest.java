@@ -1,0 +1,43 @@
+package io.jumpmq.session.amqp10;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import io.jumpmq.simulation.SimulatedNode;
+import java.io.IOException;
+import java.util.Map;
+import org.apache.qpid.proton.amqp.Symbol;
+import org.apache.qpid.proton.amqp.messaging.Accepted;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A deduplication window lets a connection publish a message again while it has not settled the original. */
+class RepublishedCopyTest {
+    private static final byte[] ORDER = Conversation.message("order", message -> message.setMessageId("17"));
+
+    @ParameterizedTest(name = "detaches: {0}")
+    @ValueSource(booleans = {false, true})
+    void aCopyPassesUntilTheOriginalIsSettledOrReturned(boolean detaches) throws IOException {
+        Conversation talk = new Conversation();
+        Map<String, Object> window = Map.of("deduplication-window", 600_000);
+        talk.administer(new Command.SetPolicy(SimulatedNode.VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
+        talk.say(FrameClient.publisher(0, "/queues/" + Conversation.QUEUE));
+        talk.say(FrameClient.consumer(1, Conversation.QUEUE, false));
+        talk.grant(1, 10);
+
+        talk.publish(0, ORDER);
+        talk.publish(0, ORDER);
+        if (detaches) {
+            talk.detach(1, true);
+        } else {
+            talk.settle(0, 1, Accepted.getInstance());
+        }
+        talk.publish(0, ORDER);
+
+        assertThat(talk.received()).hasSize(2);
+        assertThat(talk.received().get(1).getMessageAnnotations().getValue()).doesNotContainKey(Symbol.valueOf(Exemption.HEADER));
+        assertThat(talk.queue().counters().duplicates).isOne();
+    }
+}
