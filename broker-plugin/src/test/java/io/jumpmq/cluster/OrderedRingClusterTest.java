@@ -1,5 +1,11 @@
 package io.jumpmq.cluster;
 
+import static io.jumpmq.simulation.SimulatedNode.VHOST;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.metrics.QueueEvent;
@@ -89,6 +95,105 @@ class OrderedRingClusterTest extends ReplicationScenario {
         run(8_000);
         assertThat(publisher.confirmed).hasSize(3);
         assertThat(consumer.held()).containsExactly("refused");
+    }
+
+    /** The third node publishes to queue a, and hears nothing from then on. Returns the consumer of a. */
+    private RingClient publishUnanswered(RingClient publisher, Runnable publish) {
+        RingClient losing = connect(stable).consume("a", 0);
+        publisher.publish("key", "first");
+        run(300);
+        losing.ack();
+        faults.cut(stable, third);
+        faults.cut(leader, third);
+        publish.run();
+        run(100);
+        return losing;
+    }
+
+    @ParameterizedTest(name = "ring changes: {0}, leader fails: {1}")
+    @CsvSource({"false, true", "true, true", "true, false"})
+    void aConsumedPublishThatItsNodeResendsIsNotDeliveredAgain(boolean changes, boolean fails) throws IOException {
+        start("quorum");
+        RingClient gaining = connect(stable).consume("b", 0);
+        RingClient publisher = connect(third);
+        RingClient losing = publishUnanswered(publisher, () -> publisher.publish("key", "once"));
+        assertThat(losing.ack()).isEqualTo("once");
+        run(100);
+        if (changes) {
+            moveToB();
+        }
+        publisher.publish("key", "second");
+        publisher.publish("", "a", "direct", 0);
+        run(100);
+        if (fails) {
+            faults.crash(leader);
+        } else {
+            faults.breakLanes(leader, third);
+        }
+        faults.healNetwork();
+        run(8_000);
+
+        assertThat(publisher.confirmed).hasSize(4);
+        assertThat(Stream.concat(losing.held().stream(), gaining.held().stream())).containsExactlyInAnyOrder("second", "direct");
+    }
+
+    @Test
+    void aRefusalIsRememberedBesideConsumedPublishes() throws IOException {
+        start("quorum");
+        RingClient gaining = connect(stable).consume("b", 0);
+        RingClient publisher = connect(third);
+        RingClient losing = publishUnanswered(publisher, () -> publisher.publish("key", "before"));
+        moveToB();
+        publisher.publish("key", "refused");
+        publisher.publish("", "a", "after", 0);
+        run(100);
+        assertThat(List.of(losing.ack(), losing.ack())).containsExactly("before", "after");
+        run(100);
+        faults.crash(leader);
+        faults.healNetwork();
+        run(8_000);
+
+        assertThat(publisher.confirmed).hasSize(4);
+        assertThat(losing.held()).isEmpty();
+        assertThat(gaining.held()).containsExactly("refused");
+    }
+
+    @Test
+    void aResentDuplicateIsNotRoutedToAQueueThatLacksItsId() throws IOException {
+        start("quorum");
+        Map<String, Object> window = Map.of("deduplication-window", 600_000);
+        cluster.command(stable, new Command.SetPolicy(VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
+        RingClient gaining = connect(stable).consume("b", 0);
+        RingClient publisher = connect(third);
+        connect(stable).publishWithId("key", "id");
+        RingClient losing = publishUnanswered(publisher, () -> publisher.publishWithId("key", "id"));
+        losing.ack();
+        moveToB();
+        faults.crash(leader);
+        faults.healNetwork();
+        run(8_000);
+
+        assertThat(publisher.confirmed).hasSize(2);
+        assertThat(gaining.held()).isEmpty();
+    }
+
+    @Test
+    void aPublishThatOnlyTheFailedLeaderHadIsFlaggedInItsNewQueue() throws IOException {
+        start("quorum");
+        RingClient gaining = connect(stable).consume("b", 0);
+        RingClient publisher = connect(third);
+        publishUnanswered(publisher, () -> {
+            faults.cut(leader, stable);
+            publisher.publish("key", "unsafe");
+        });
+        var unused = cluster.ask(stable, RingCommands.moveTo(QUEUES, "b"));
+faults.crash(leader);
+faults.breakLanes(leader, stable);
+faults.breakLanes(leader, third);
+faults.healNetwork();
+        run(8_000);
+
+        assertThat(gaining.redelivered).containsExactly("unsafe");
     }
 
     @Test

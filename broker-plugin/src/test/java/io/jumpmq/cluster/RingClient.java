@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import java.util.ArrayList;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
@@ -22,7 +23,10 @@ final class RingClient implements SimulatedClient.Listener {
     /** Bodies, by their numbers on this channel. */
     final NavigableMap<Long, String> confirmed = new TreeMap<>();
 
-    private final SimulatedClient peer;
+    /** The bodies of the deliveries that were flagged as redelivered. */
+ final List<String> redelivered = new ArrayList<>();
+
+ private final SimulatedClient peer;
     private final NavigableMap<Long, String> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, String> held = new TreeMap<>();
     private long published;
@@ -55,7 +59,11 @@ final class RingClient implements SimulatedClient.Listener {
         peer.publish(1, exchange, key, properties, body);
     }
 
-    int unanswered() {
+    /** Publishes a message whose body is its id for deduplication. */
+ void publishWithId(String key, String id) { unconfirmed.put(++published, id);
+ peer.publish(1, RING, key, SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-deduplication-header", id))), id); }
+
+ int unanswered() {
         return unconfirmed.size();
     }
 
@@ -112,8 +120,8 @@ final class RingClient implements SimulatedClient.Listener {
             answered.clear();
         } else if (method instanceof Method.BasicNack nack) {
             answered(nack.deliveryTag(), nack.multiple()).clear();
-        } else if (method instanceof Method.BasicDeliver delivery && isOpen) {
-            held.put(delivery.deliveryTag(), content.body());
+        } else if (method instanceof Method.BasicDeliver delivery && isOpen) { held.put(delivery.deliveryTag(), content.body());
+ if (delivery.redelivered()) { redelivered.add(content.body()); }
         } else if (method instanceof Method.BasicGetOk delivery) {
             held.put(delivery.deliveryTag(), content.body());
         } else if (method instanceof Method.BasicCancel

@@ -71,7 +71,8 @@ final class Forward implements Publication.Settlement {
             if (version != null) {
                 sent[i].routedBy(new RouteStamp(targets[i].epoch(), version.routedAt(), version.round()));
             }
-            targets[i].queue().publish(loop, sent[i]);
+            if (publication.isResent()) { sent[i].markResent(); }
+ targets[i].queue().publish(loop, sent[i]);
         }
     }
 
@@ -90,6 +91,7 @@ final class Forward implements Publication.Settlement {
         if (outcome == PublishOutcome.STALE || outcome == PublishOutcome.DELETED) {
             lacking = lacking.isEmpty() ? new ArrayList<>() : lacking;
             lacking.add(targets[(int) attempt.sequenceNumber()]);
+ if (attempt.isResent()) { publication.markResent(); }
         }
         if (outcome == PublishOutcome.STALE) {
             isRefused = true;

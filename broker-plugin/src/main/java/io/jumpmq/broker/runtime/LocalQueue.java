@@ -99,7 +99,8 @@ final class LocalQueue implements QueueLeader {
     private void afterWork() {
         if (mailbox.isOpen()) {
             gets.answer();
-            grants.update();
+ grants.update();
+ publishes.update();
         }
         memory.update(core);
         alarm.update();

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.runtime;
 
+import java.util.List;
+import java.util.ArrayDeque;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.LinkedHashMap;
@@ -16,9 +18,20 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 final class Stamps {
     static final int MAX_ORIGINS = 4096;
 
+    /** More publishes than an origin's credit lets it leave unanswered. */
+    private static final int MAX_UNANSWERED = 1 << 16;
+
+    private static final int MAX_RUNS = 32;
+
+    /** Consecutive publishes that the queue has taken: those above one number, up to and including another. */
+    record Run(long after, long last) {}
+
+    /** What a later leader needs of a {@link History}. */
+    record Summary(long highest, long refused, List<Run> taken) {}
+
     /** What a leader knows of one origin's publishes. */
     static final class History {
-        private final Origin origin;
+ final Origin origin;
         private long highest;
         private long refused;
 
@@ -27,6 +40,14 @@ final class Stamps {
 
         /** The numbers that the log held at the origin's last resumption; kept only while a resend may need them. */
         private @Nullable Roaring64NavigableMap live;
+
+        /** The numbers up to {@link #refused} that are known to have been taken, the oldest first. */
+        private final ArrayDeque<Run> taken = new ArrayDeque<>(0);
+
+        /** Whether the log has lost a message that may be one of this origin's. */
+        private boolean isDamaged;
+
+        private boolean hasRecalled;
 
         History(Origin origin) {
             this.origin = origin;
@@ -49,12 +70,12 @@ final class Stamps {
 
         /** Whether a publish that is not new is in the queue, or has left it for good. If not, it may have been refused. */
         boolean wasTaken(long number) {
-            return number > refused || (live != null && live.contains(number));
+            return number > refused || (live != null && live.contains(number)) || taken.stream().anyMatch(run -> run.after < number && number <= run.last);
         }
 
         /** Records a new publish. */
         void take(long number) {
-            refused = Math.max(refused, Math.min(stale, number - 1));
+            refuseUpTo(Math.min(stale, number - 1), highest);
             highest = number;
             live = null; // Resends come in order, so they are over.
         }
@@ -68,9 +89,53 @@ final class Stamps {
             stale = Math.max(stale, number);
         }
 
+        /** The queue has refused the last publish. */
+        void refuseFull() {
+            refuseUpTo(highest, highest - 1);
+        }
+
         /** The last publish, or one before it, may not have been taken. */
         void refuseLast() {
             refused = highest;
+            isDamaged = true;
+        }
+
+        /** Raises {@link #refused}, and remembers that the publishes since the previous refusal were taken. */
+        private void refuseUpTo(long number, long lastTaken) {
+            if (number > refused) {
+                addRun(new Run(refused, Math.min(number, lastTaken)));
+                refused = number;
+            }
+        }
+
+        private void addRun(Run run) {
+            if (run.last > run.after && !taken.contains(run)) {
+                taken.add(run);
+            }
+            while (taken.size() > MAX_RUNS || (!taken.isEmpty() && taken.element().last < highest - MAX_UNANSWERED)) {
+                taken.remove();
+            }
+        }
+
+        Summary summary() {
+            return new Summary(highest, refused, List.copyOf(taken));
+        }
+
+        /** Adds what another history of this origin has seen. */
+        private void merge(Summary other) {
+            refuseUpTo(other.refused, highest);
+            highest = Math.max(highest, other.highest);
+            if (!isDamaged) { other.taken.forEach(this::addRun);
+ addRun(new Run(other.refused, Math.min(other.highest, refused))); }
+        }
+
+        /** Adds, once, what an earlier leader has saved. A damaged message must not count as taken, so then it adds nothing. */
+        void recall(SavedStamps saved) {
+            Summary earlier = hasRecalled ? null : saved.of(origin.id());
+            hasRecalled = true;
+            if (earlier != null && !isDamaged) {
+                merge(earlier);
+            }
         }
     }
 
@@ -105,8 +170,7 @@ final class Stamps {
         Origin origin = read.origin;
         History known = histories.remove(origin.id());
         if (known != null) {
-            read.highest = Math.max(read.highest, known.highest);
-            read.refused = Math.max(read.refused, known.refused);
+            read.merge(known.summary());
         }
         read.live = read.refused == 0 ? null : read.live;
         histories

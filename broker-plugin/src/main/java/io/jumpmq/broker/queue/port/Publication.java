@@ -31,7 +31,8 @@ public final class Publication {
     private final Loop publisherLoop;
     private final Settlement settlement;
     private RouteStamp route = RouteStamp.NONE;
-    private int open;
+    private boolean isResent;
+ private int open;
     private boolean isInSomeQueue;
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
 
@@ -109,7 +110,13 @@ public final class Publication {
         return this;
     }
 
-    /** Whether it was made for at least one queue that has not answered. */
+    /** Whether a queue that has not accepted the message may still have delivered it, before a failover. */
+ public boolean isResent() { return isResent; }
+
+ /** See {@link #isResent}. On the publisher's loop. */
+ public void markResent() { isResent = true; }
+
+ /** Whether it was made for at least one queue that has not answered. */
     public boolean hasQueues() {
         return open > 0;
     }
