@@ -1,7 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.queue.dedup.MessageId;
-import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -9,6 +7,8 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -38,7 +38,8 @@ import java.util.function.Function;
  */
 public final class OperatorChannel {
     private static final String NAME = "management";
-    private static final String NEEDS_UPGRADE = "a node of an earlier release could discard it as a duplicate: finish the upgrade first";
+    private static final String NEEDS_UPGRADE =
+            "a node of an earlier release could discard it as a duplicate: finish the upgrade first";
 
     private final Broker broker;
     private final Loop ownerLoop;
@@ -174,12 +175,13 @@ public final class OperatorChannel {
             try {
                 QueuePort[] queues = publisher.route(move.exchange(), message);
                 if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
-    message = Exemption.grant(message);
-} else if (mayBeDiscarded(message, publisher, queues)) {
-    putBack(queue, delivery, new Move.Outcome(moved, NEEDS_UPGRADE), done);
-    return;
-}
-Runnable unroutable = () -> putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
+                    message = Exemption.grant(message);
+                } else if (mayBeDiscarded(message, publisher, queues)) {
+                    putBack(queue, delivery, new Move.Outcome(moved, NEEDS_UPGRADE), done);
+                    return;
+                }
+                Runnable unroutable =
+                        () -> putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
                 send(
                         publisher,
                         move.vhost(),
@@ -203,10 +205,11 @@ Runnable unroutable = () -> putBack(queue, delivery, new Move.Outcome(moved, "no
     }
 
     private static boolean mayBeDiscarded(Message message, Publisher publisher, QueuePort[] queues) {
- return publisher.idSources(message, queues).stream().anyMatch(source -> MessageId.of(message.header(), source) != null);
- }
+        return publisher.idSources(message, queues).stream()
+                .anyMatch(source -> MessageId.of(message.header(), source) != null);
+    }
 
- private static String whyNot(PublishOutcome outcome) {
+    private static String whyNot(PublishOutcome outcome) {
         return outcome == PublishOutcome.REFUSED
                 ? "a queue refuses it: it is full"
                 : "a queue cannot be reached, and may have it or not";

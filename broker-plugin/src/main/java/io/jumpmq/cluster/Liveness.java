@@ -111,6 +111,7 @@ final class Liveness {
         // Peers send heartbeats to a new member only once its first start is recorded.
         unresponsive = log.catalog().incarnation(self) == null ? Set.of() : detector.unresponsive();
         if (queues != null) {
+            queues.noteRunning(nowMillis);
             if (!unresponsive.equals(before)) {
                 queues.replicas().setUnresponsive(unresponsive);
             }

@@ -37,7 +37,7 @@ public final class AckBarrier implements Publisher.Watcher {
 
     private final Loop loop;
     private final LongAdder waitingOnNode;
- private final HeldDeliveries deliveries = new HeldDeliveries();
+    private final HeldDeliveries deliveries = new HeldDeliveries();
 
     /** Oldest first; the first always has a publish in flight. */
     private final ArrayDeque<Batch> batches = new ArrayDeque<>(0);
@@ -76,9 +76,11 @@ public final class AckBarrier implements Publisher.Watcher {
     }
 
     /** The deliveries of which a publish may be a copy. */
- public HeldDeliveries deliveries() { return deliveries; }
+    public HeldDeliveries deliveries() {
+        return deliveries;
+    }
 
- /** The client gets a delivery that it has to settle. {@link #defers} or {@link #forget} follows. */
+    /** The client gets a delivery that it has to settle. {@link #defers} or {@link #forget} follows. */
     public void delivered(QueueRecord queue) {
         held += queue.durable() ? 1 : 0;
     }

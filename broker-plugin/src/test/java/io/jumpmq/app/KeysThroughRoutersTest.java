@@ -1,22 +1,22 @@
 package io.jumpmq.app;
 
-import java.util.stream.IntStream;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import org.junit.jupiter.api.Test;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.AMQP;
-import io.jumpmq.cli.CommandLineRun;
 import com.rabbitmq.client.Channel;
+import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.Api;
 import io.jumpmq.testing.Timeouts;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -90,23 +90,37 @@ class KeysThroughRoutersTest extends RouterScenario {
         channel.queueDeclare("work", true, false, false, null);
         channel.queueDeclare("dead", true, false, false, Map.of("x-queue-type", "quorum"));
         await().until(() -> get(node, "queues/%2F/dead").path("in_sync").size() == 3);
-        List<String> bodies = IntStream.range(0, 600).mapToObj(Integer::toString).toList();
-        Map<String, Object> death = Map.of("queue", "work", "reason", "rejected", "exchange", "", "routing-keys", List.of("work"));
-        AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder().deliveryMode(2).headers(Map.of("x-death", List.of(death))).build();
+        List<String> bodies =
+                IntStream.range(0, 600).mapToObj(Integer::toString).toList();
+        Map<String, Object> death =
+                Map.of("queue", "work", "reason", "rejected", "exchange", "", "routing-keys", List.of("work"));
+        AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                .deliveryMode(2)
+                .headers(Map.of("x-death", List.of(death)))
+                .build();
         for (String body : bodies) {
             channel.basicPublish("", "dead", properties, body.getBytes(UTF_8));
         }
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         String leader = get(node, "queues/%2F/dead").path("leader").asText();
-        String next = get(node, "queues/%2F/dead").path("in_sync").valueStream().map(JsonNode::asText).filter(name -> !name.equals(leader)).findFirst().orElseThrow();
+        String next = get(node, "queues/%2F/dead")
+                .path("in_sync")
+                .valueStream()
+                .map(JsonNode::asText)
+                .filter(name -> !name.equals(leader))
+                .findFirst()
+                .orElseThrow();
 
-        CompletableFuture<CommandLineRun> redrive = CompletableFuture.supplyAsync(() -> run("queues", "redrive", "dead"));
+        CompletableFuture<CommandLineRun> redrive =
+                CompletableFuture.supplyAsync(() -> run("queues", "redrive", "dead"));
         await().pollInterval(Duration.ofMillis(1)).until(() -> channel.messageCount("work") > 0);
         api(node, "PUT", "queues/quorum/%2F/dead/leader", "{\"node\":\"" + next + "\"}");
 
         assertThat(redrive.join().out()).as(redrive.join().err()).startsWith("Returned 600 of 600");
         await().until(() -> get(node, "queues/%2F/dead").path("leader").asText().equals(next));
-        assertThat(drain(channel, "work")).map(got -> new String(got.getBody(), UTF_8)).isEqualTo(bodies);
+        assertThat(drain(channel, "work"))
+                .map(got -> new String(got.getBody(), UTF_8))
+                .isEqualTo(bodies);
         assertThat(channel.messageCount("dead")).isZero();
     }
 }

@@ -1,19 +1,17 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.broker.queue.stored.LogListener.Stored;
-import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.QueueReply;
-import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.loop.Loop;
-import java.util.Optional;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -21,8 +19,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -101,22 +101,32 @@ class ForwardingHandOverTest {
         List.of("early", "late").forEach(body -> client.publish(CHANNEL, "", "dead", SimulatedClient.PERSISTENT, body));
         cluster.run(500);
         QueueRecord dead = queue(first, "dead");
-        QueueLeader leader = first.broker().broker().queues().localQueue(dead.site().id());
+        QueueLeader leader =
+                first.broker().broker().queues().localQueue(dead.site().id());
         Loop loop = first.broker().broker().queues().loopOf(dead);
         List<Stored> stored = new ArrayList<>();
-        loop.submit(from -> leader.browse(from, 0, page -> stored.addAll(page.orThrow(dead).messages())), loop);
+        loop.submit(
+                from -> leader.browse(
+                        from, 0, page -> stored.addAll(page.orThrow(dead).messages())),
+                loop);
         cluster.run(100);
         List<QueueReply<Optional<PublishOutcome>>> replies = new ArrayList<>();
-        Receiver<Stored> transfer = one -> leader.transfer(loop, one, one.message(), queue(first, "a").port(), replies::add);
+        Receiver<Stored> transfer = one ->
+                leader.transfer(loop, one, one.message(), queue(first, "a").port(), replies::add);
 
         third.broker().stallDisk(4_500);
         loop.submit(transfer, stored.get(0));
-        first.owes(first.broker().broker().commands().administer(List.of(new Command.TransferLead("/", "dead", second.id()))));
+        first.owes(first.broker()
+                .broker()
+                .commands()
+                .administer(List.of(new Command.TransferLead("/", "dead", second.id()))));
         cluster.run(3_000);
-loop.submit(transfer, stored.get(1));
+        loop.submit(transfer, stored.get(1));
         cluster.run(4_000);
 
-        assertThat(replies).containsExactly(new QueueReply.NotLeader<>(), new QueueReply.Answered<>(Optional.of(PublishOutcome.ACCEPTED)));
+        assertThat(replies)
+                .containsExactly(
+                        new QueueReply.NotLeader<>(), new QueueReply.Answered<>(Optional.of(PublishOutcome.ACCEPTED)));
         assertThat(queue(second, "dead").leaderNode().node()).isEqualTo(second.id());
         assertThat(queue(second, "dead").port().figures().ready()).isOne();
         assertThat(queue(third, "a").port().figures().ready()).isOne();

@@ -1,19 +1,19 @@
 package io.jumpmq.cluster;
 
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Policy;
-import java.util.stream.Stream;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.metrics.QueueEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An ordered ring whose keys move from queue a, on the node {@code leader}, to queue b on another. */
 class OrderedRingClusterTest extends ReplicationScenario {
@@ -134,7 +134,8 @@ class OrderedRingClusterTest extends ReplicationScenario {
         run(8_000);
 
         assertThat(publisher.confirmed).hasSize(4);
-        assertThat(Stream.concat(losing.held().stream(), gaining.held().stream())).containsExactlyInAnyOrder("second", "direct");
+        assertThat(Stream.concat(losing.held().stream(), gaining.held().stream()))
+                .containsExactlyInAnyOrder("second", "direct");
     }
 
     @Test
@@ -162,7 +163,8 @@ class OrderedRingClusterTest extends ReplicationScenario {
     void aResentDuplicateIsNotRoutedToAQueueThatLacksItsId() throws IOException {
         start("quorum");
         Map<String, Object> window = Map.of("deduplication-window", 600_000);
-        cluster.command(stable, new Command.SetPolicy(VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
+        cluster.command(
+                stable, new Command.SetPolicy(VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
         RingClient gaining = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
         connect(stable).publishWithId("key", "id");
@@ -187,10 +189,10 @@ class OrderedRingClusterTest extends ReplicationScenario {
             publisher.publish("key", "unsafe");
         });
         var unused = cluster.ask(stable, RingCommands.moveTo(QUEUES, "b"));
-faults.crash(leader);
-faults.breakLanes(leader, stable);
-faults.breakLanes(leader, third);
-faults.healNetwork();
+        faults.crash(leader);
+        faults.breakLanes(leader, stable);
+        faults.breakLanes(leader, third);
+        faults.healNetwork();
         run(8_000);
 
         assertThat(gaining.redelivered).containsExactly("unsafe");

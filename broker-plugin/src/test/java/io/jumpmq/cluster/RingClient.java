@@ -1,11 +1,11 @@
 package io.jumpmq.cluster;
 
-import java.util.ArrayList;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -24,9 +24,9 @@ final class RingClient implements SimulatedClient.Listener {
     final NavigableMap<Long, String> confirmed = new TreeMap<>();
 
     /** The bodies of the deliveries that were flagged as redelivered. */
- final List<String> redelivered = new ArrayList<>();
+    final List<String> redelivered = new ArrayList<>();
 
- private final SimulatedClient peer;
+    private final SimulatedClient peer;
     private final NavigableMap<Long, String> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, String> held = new TreeMap<>();
     private long published;
@@ -60,10 +60,13 @@ final class RingClient implements SimulatedClient.Listener {
     }
 
     /** Publishes a message whose body is its id for deduplication. */
- void publishWithId(String key, String id) { unconfirmed.put(++published, id);
- peer.publish(1, RING, key, SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-deduplication-header", id))), id); }
+    void publishWithId(String key, String id) {
+        unconfirmed.put(++published, id);
+        peer.publish(
+                1, RING, key, SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-deduplication-header", id))), id);
+    }
 
- int unanswered() {
+    int unanswered() {
         return unconfirmed.size();
     }
 
@@ -120,8 +123,11 @@ final class RingClient implements SimulatedClient.Listener {
             answered.clear();
         } else if (method instanceof Method.BasicNack nack) {
             answered(nack.deliveryTag(), nack.multiple()).clear();
-        } else if (method instanceof Method.BasicDeliver delivery && isOpen) { held.put(delivery.deliveryTag(), content.body());
- if (delivery.redelivered()) { redelivered.add(content.body()); }
+        } else if (method instanceof Method.BasicDeliver delivery && isOpen) {
+            held.put(delivery.deliveryTag(), content.body());
+            if (delivery.redelivered()) {
+                redelivered.add(content.body());
+            }
         } else if (method instanceof Method.BasicGetOk delivery) {
             held.put(delivery.deliveryTag(), content.body());
         } else if (method instanceof Method.BasicCancel

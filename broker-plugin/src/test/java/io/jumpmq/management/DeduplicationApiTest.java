@@ -150,7 +150,12 @@ class DeduplicationApiTest {
         }
 
         publish("q", 3);
-        assertThat(Api.of(broker).get("overview").json().at("/message_drops/duplicate").asInt()).isEqualTo(3);
+        assertThat(Api.of(broker)
+                        .get("overview")
+                        .json()
+                        .at("/message_drops/duplicate")
+                        .asInt())
+                .isEqualTo(3);
         assertThat(channel.basicGet("q", true).getProps().getHeaders()).isNull();
     }
 

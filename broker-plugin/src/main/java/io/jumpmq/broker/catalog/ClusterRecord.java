@@ -65,8 +65,8 @@ public final class ClusterRecord {
     /** From this version on, a leader saves the stamps of consumed messages for its successor. */
     public static final int SAVED_STAMPS = 6;
 
- /** From this version on, a deduplication window lets a message with an {@code Exemption} pass. */
- public static final int EXEMPTIONS = 6;
+    /** From this version on, a deduplication window lets a message with an {@code Exemption} pass. */
+    public static final int EXEMPTIONS = 6;
 
     /** Once all members know this version, queues store their gates, and the catalog records where a ring gave up order. */
     public static final int BOUNDED_WAITS = 6;

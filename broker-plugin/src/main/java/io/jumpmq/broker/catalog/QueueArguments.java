@@ -1,9 +1,9 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.queue.settings.IdSource;
-import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
+import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.value.AmqpException;

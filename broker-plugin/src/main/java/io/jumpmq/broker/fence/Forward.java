@@ -71,8 +71,10 @@ final class Forward implements Publication.Settlement {
             if (version != null) {
                 sent[i].routedBy(new RouteStamp(targets[i].epoch(), version.routedAt(), version.round()));
             }
-            if (publication.isResent()) { sent[i].markResent(); }
- targets[i].queue().publish(loop, sent[i]);
+            if (publication.isResent()) {
+                sent[i].markResent();
+            }
+            targets[i].queue().publish(loop, sent[i]);
         }
     }
 
@@ -91,7 +93,9 @@ final class Forward implements Publication.Settlement {
         if (outcome == PublishOutcome.STALE || outcome == PublishOutcome.DELETED) {
             lacking = lacking.isEmpty() ? new ArrayList<>() : lacking;
             lacking.add(targets[(int) attempt.sequenceNumber()]);
- if (attempt.isResent()) { publication.markResent(); }
+            if (attempt.isResent()) {
+                publication.markResent();
+            }
         }
         if (outcome == PublishOutcome.STALE) {
             isRefused = true;

@@ -202,9 +202,11 @@ public final class MessageQueue {
     }
 
     /** No message with a higher position has left for good. */
- public long newestRemoved() { return storage.newestRemoved(); }
+    public long newestRemoved() {
+        return storage.newestRemoved();
+    }
 
- // Messages out.
+    // Messages out.
 
     /** Holds back its newer messages while an ordered ring changes. */
     public Gate gate() {

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Answer;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
@@ -142,7 +142,16 @@ final class Forwarder {
             answer.receive(outcome);
             countAnswer();
         };
-        target.publish(loop, new Publication(message, 0, 0, /* retriesRefusal= */ true, 1, loop, (sent, outcome) -> loop.send(loop, finish, outcome)));
+        target.publish(
+                loop,
+                new Publication(
+                        message,
+                        0,
+                        0,
+                        /* retriesRefusal= */ true,
+                        1,
+                        loop,
+                        (sent, outcome) -> loop.send(loop, finish, outcome)));
     }
 
     /** Runs an action as soon as no message is in flight. */
@@ -183,10 +192,10 @@ final class Forwarder {
     }
 
     boolean isPaused() {
- return pauses > 0;
- }
+        return pauses > 0;
+    }
 
- /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
+    /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
     boolean pause() {
         pauses++;
         loop.schedule(

@@ -22,7 +22,7 @@ final class LocalPublishes {
     private final MessageQueue core;
     private final QueueDeletion deletion;
     private final Stamps stamps;
- private final SavedStamps saved;
+    private final SavedStamps saved;
     private final RingGate gate;
     private final SafetyWaits safety;
 
@@ -49,15 +49,17 @@ final class LocalPublishes {
         this.core = core;
         this.deletion = deletion;
         this.stamps = stamps;
- this.saved = new SavedStamps(context, queue, loop, mailbox, core);
+        this.saved = new SavedStamps(context, queue, loop, mailbox, core);
         this.gate = gate;
         this.safety = safety;
     }
 
     /** To be called after each piece of the queue's work. */
- void update() { saved.update(); }
+    void update() {
+        saved.update();
+    }
 
- /** Turns away all later publishes that need an answer. */
+    /** Turns away all later publishes that need an answer. */
     void stopConfirming() {
         isConfirming = false;
     }
@@ -93,16 +95,24 @@ final class LocalPublishes {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
             stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
-            turnAway(publication); } else { history.recall(saved);
- answer(publish, history); } }
+            turnAway(publication);
+        } else {
+            history.recall(saved);
+            answer(publish, history);
+        }
+    }
 
- private void answer(NumberedPublish publish, Stamps.History history) {
- Publication publication = publish.publication();
- if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
- if (publish.resent() && core.isDuplicate(publication.message(), loop.nowMillis())) {
-   // An earlier leader has had it. The window discards it, where another queue would deliver it again.
-   core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
- } else { history.refuseRoute(publish.number()); refuseRoute(publication); } } else if (history.isNew(publish.number())) {
+    private void answer(NumberedPublish publish, Stamps.History history) {
+        Publication publication = publish.publication();
+        if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
+            if (publish.resent() && core.isDuplicate(publication.message(), loop.nowMillis())) {
+                // An earlier leader has had it. The window discards it, where another queue would deliver it again.
+                core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
+            } else {
+                history.refuseRoute(publish.number());
+                refuseRoute(publication);
+            }
+        } else if (history.isNew(publish.number())) {
             enqueue(publish, history);
         } else if (history.wasTaken(publish.number())) {
             safety.add(
@@ -128,8 +138,10 @@ final class LocalPublishes {
         Publication publication = publish.publication();
         history.take(publish.number());
         Stamp stored = queue.replicas() == null ? null : history.stamp(); // Only a later leader would read it.
-        if (stored != null) { saved.taking(history); }
- Ticket ticket = publish.awaitsSafety() ? new Ticket(publication, loop) : null;
+        if (stored != null) {
+            saved.taking(history);
+        }
+        Ticket ticket = publish.awaitsSafety() ? new Ticket(publication, loop) : null;
         if (!core.publish(publication.message(), stored, publish.resent(), ticket, loop.nowMillis())) {
             history.refuseFull();
         }

@@ -1,8 +1,5 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.queue.port.QueuePort;
-import io.jumpmq.broker.queue.port.PublishOutcome;
-import java.util.Optional;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
@@ -22,7 +19,9 @@ import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -38,6 +37,7 @@ import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.runtime.QueueMailbox.Hold;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -99,8 +99,8 @@ final class LocalQueue implements QueueLeader {
     private void afterWork() {
         if (mailbox.isOpen()) {
             gets.answer();
- grants.update();
- publishes.update();
+            grants.update();
+            publishes.update();
         }
         memory.update(core);
         alarm.update();
@@ -444,8 +444,14 @@ final class LocalQueue implements QueueLeader {
     }
 
     @Override
-    public void transfer(Loop from, Stored message, Message returned, QueuePort target, Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
- new Transfer(requests, core, output.forwarder(), from, answer).start(message, returned, target); }
+    public void transfer(
+            Loop from,
+            Stored message,
+            Message returned,
+            QueuePort target,
+            Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
+        new Transfer(requests, core, output.forwarder(), from, answer).start(message, returned, target);
+    }
 
     // The queue as a whole.
 

@@ -1,10 +1,8 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.settings.IdSource;
-import java.util.HashSet;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.fence.Fences;
 import io.jumpmq.broker.fence.Route;
@@ -15,10 +13,12 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -151,13 +151,17 @@ public final class Publisher {
         Set<IdSource> sources = Set.of();
         for (QueuePort port : queues) {
             QueueRecord queue = vhost.queue(port.name());
-            if (queue != null && (queue.isHolding() || queue.settings().deduplication().isEnabled())) {
+            if (queue != null
+                    && (queue.isHolding() || queue.settings().deduplication().isEnabled())) {
                 sources = sources.isEmpty() ? new HashSet<>() : sources;
                 sources.add(queue.settings().deduplication().ids());
-                ExchangeRecord delayed = queue.isHolding() ? vhost.exchange(String.valueOf(queue.delayedExchange())) : null;
+                ExchangeRecord delayed =
+                        queue.isHolding() ? vhost.exchange(String.valueOf(queue.delayedExchange())) : null;
                 if (delayed != null) {
                     vhost.routeDue(delayed, message, rerouting);
-                    Forwarder.queues(rerouting).map(due -> due.settings().deduplication().ids()).forEach(sources::add);
+                    Forwarder.queues(rerouting)
+                            .map(due -> due.settings().deduplication().ids())
+                            .forEach(sources::add);
                 }
             }
         }

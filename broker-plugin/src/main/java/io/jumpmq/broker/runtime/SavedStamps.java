@@ -64,7 +64,8 @@ final class SavedStamps {
 
     /** The queue is about to take a publish. An origin on this node cannot miss the answer. */
     void taking(Stamps.History history) {
-        if (history != lastUnsaved && !history.origin.node().equals(context.incarnation().node())) {
+        if (history != lastUnsaved
+                && !history.origin.node().equals(context.incarnation().node())) {
             lastUnsaved = history;
             unsaved.removeIf(earlier -> earlier.origin.id() == history.origin.id() && earlier != history);
             unsaved.add(history);
@@ -82,7 +83,9 @@ final class SavedStamps {
 
     private void save() {
         ReplicaSet set = queue.replicas();
-        if (set != null && set.replicas().size() > 1 && context.commands().catalog().cluster().allKnow(ClusterRecord.SAVED_STAMPS)) {
+        if (set != null
+                && set.replicas().size() > 1
+                && context.commands().catalog().cluster().allKnow(ClusterRecord.SAVED_STAMPS)) {
             core.states().saveTransient(StateSlot.STAMPS, encode(updatedEntries()));
         }
         unsaved.clear();
@@ -112,7 +115,9 @@ final class SavedStamps {
     }
 
     private static byte[] encode(Map<Long, Entry> all) {
-        int fields = all.values().stream().mapToInt(entry -> 5 + 2 * entry.summary.taken().size()).sum();
+        int fields = all.values().stream()
+                .mapToInt(entry -> 5 + 2 * entry.summary.taken().size())
+                .sum();
         ByteBuffer out = ByteBuffer.allocate(fields * Long.BYTES);
         all.forEach((origin, entry) -> {
             Stamps.Summary summary = entry.summary;

@@ -1,10 +1,10 @@
 package io.jumpmq.broker.runtime;
 
-import java.util.List;
-import java.util.ArrayDeque;
 import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
@@ -31,7 +31,7 @@ final class Stamps {
 
     /** What a leader knows of one origin's publishes. */
     static final class History {
- final Origin origin;
+        final Origin origin;
         private long highest;
         private long refused;
 
@@ -70,7 +70,9 @@ final class Stamps {
 
         /** Whether a publish that is not new is in the queue, or has left it for good. If not, it may have been refused. */
         boolean wasTaken(long number) {
-            return number > refused || (live != null && live.contains(number)) || taken.stream().anyMatch(run -> run.after < number && number <= run.last);
+            return number > refused
+                    || (live != null && live.contains(number))
+                    || taken.stream().anyMatch(run -> run.after < number && number <= run.last);
         }
 
         /** Records a new publish. */
@@ -125,8 +127,10 @@ final class Stamps {
         private void merge(Summary other) {
             refuseUpTo(other.refused, highest);
             highest = Math.max(highest, other.highest);
-            if (!isDamaged) { other.taken.forEach(this::addRun);
- addRun(new Run(other.refused, Math.min(other.highest, refused))); }
+            if (!isDamaged) {
+                other.taken.forEach(this::addRun);
+                addRun(new Run(other.refused, Math.min(other.highest, refused)));
+            }
         }
 
         /** Adds, once, what an earlier leader has saved. A damaged message must not count as taken, so then it adds nothing. */
@@ -146,7 +150,8 @@ final class Stamps {
     private @Nullable History last;
 
     /** Null if the origin has not resumed. */
-    @Nullable History of(long origin) {
+    @Nullable
+    History of(long origin) {
         if (last == null || last.origin.id() != origin) {
             last = histories.get(origin);
         }

@@ -15,7 +15,12 @@ import java.util.List;
 import java.util.Optional;
 
 /** One {@link QueueLeader#transfer}. It leaves through the {@link Forwarder}, so that a hand-over waits for its answer. */
-record Transfer(QueueRequests requests, MessageQueue core, Forwarder forwarder, Loop from, Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
+record Transfer(
+        QueueRequests requests,
+        MessageQueue core,
+        Forwarder forwarder,
+        Loop from,
+        Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
     void start(LogListener.Stored stored, Message returned, QueuePort target) {
         requests.ask(from, answer, () -> {
             if (!requests.deletion().isOpen()) {
@@ -36,7 +41,9 @@ record Transfer(QueueRequests requests, MessageQueue core, Forwarder forwarder, 
         }
         forwarder.transfer(target, returned, outcome -> {
             Settlement how = outcome == PublishOutcome.ACCEPTED ? Settlement.ACK : Settlement.RELEASE;
-            requests.mailbox().run(() -> core.settle(how, List.of(delivery), requests.loop().nowMillis()));
+            requests.mailbox()
+                    .run(() ->
+                            core.settle(how, List.of(delivery), requests.loop().nowMillis()));
             reply(new QueueReply.Answered<>(Optional.of(outcome)));
         });
     }

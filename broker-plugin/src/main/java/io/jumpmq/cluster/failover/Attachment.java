@@ -28,6 +28,7 @@ final class Attachment {
 
     final LeaderPort port;
     final Route route;
+    final StallGate gate;
     Phase phase = Phase.RESUMING;
 
     /** Whether the leader is known to take no more work. */
@@ -39,9 +40,10 @@ final class Attachment {
     /** Ends the wait for the leader's last answers. */
     Timer drainTimeout = Timer.NONE;
 
-    Attachment(Route route) {
+    Attachment(OriginQueue owner, Route route) {
         this.port = route.port();
         this.route = route;
+        this.gate = new StallGate(owner, this);
     }
 
     /** Whether publishes, requests and new subscriptions may be sent. */

@@ -62,7 +62,8 @@ final class Consumers {
     }
 
     /** Any thread. */
-    @Nullable FailoverConsumer get(long number) {
+    @Nullable
+    FailoverConsumer get(long number) {
         return byNumber.get(number);
     }
 
@@ -122,12 +123,12 @@ final class Consumers {
         }
         departure.isInFlight = true;
         List<Long> numbers = numbersAt(leader, departure.consumers);
-        Receiver<Integer> answer = returned -> {
+        Receiver<Integer> answer = returned -> leader.gate.inOrder(() -> {
             boolean wasIgnored = leader.hasResigned && needsLeader(departure);
             if (!leader.hasEnded() && !wasIgnored) {
                 finish(departure, returned);
             }
-        };
+        });
         if (departure.exit != null) {
             leader.port.close(owner.loop, numbers, unsettled, departure.exit, answer);
         } else if (numbers.isEmpty()) {

@@ -243,8 +243,23 @@ final class FailoverConsumer {
         public void delivered(Delivery delivery) {
             if (leader.hasEnded()) {
                 discard(delivery);
-                return;
+            } else if (leader.gate.isClosed()) {
+                leader.gate.deliver(() -> released(delivery));
+            } else {
+                pass(delivery);
             }
+        }
+
+        /** A message that needs no acknowledgement has left its queue, so it is delivered even if the leader was lost meanwhile. */
+        private void released(Delivery delivery) {
+            if (leader.hasEnded() && !terms.noAck()) {
+                discard(delivery);
+            } else {
+                pass(delivery);
+            }
+        }
+
+        private void pass(Delivery delivery) {
             credit -= usesCredit && credit > 0 ? 1 : 0;
             windowBytes += delivery.message().footprint();
             servedEpoch = owner.epoch();
@@ -262,39 +277,49 @@ final class FailoverConsumer {
 
         @Override
         public void wantsCredit() {
-            if (!leader.hasEnded() && !isLeaving && !hasAskedForCredit) {
-                hasAskedForCredit = true;
-                subscriber.wantsCredit();
-            }
+            inOrder(() -> {
+                if (!isLeaving && !hasAskedForCredit) {
+                    hasAskedForCredit = true;
+                    subscriber.wantsCredit();
+                }
+            });
         }
 
         @Override
         public void creditReturned(int count) {
-            if (!leader.hasEnded()) {
+            inOrder(() -> {
                 credit -= count;
                 subscriber.creditReturned(count);
-            }
+            });
         }
 
         @Override
         public void creditRequired(boolean required) {
-            if (!leader.hasEnded()) {
+            inOrder(() -> {
                 usesCredit = required;
                 subscriber.creditRequired(required);
-            }
+            });
         }
 
         @Override
         public void cancelled(Cancellation why) {
-            if (leader.hasEnded()) {
-                return;
-            }
-            if (why == Cancellation.QUEUE_DELETED) {
-                owner.consumers.remove(FailoverConsumer.this);
-                subscriber.cancelled(why);
-            } else {
-                owner.resigned(leader);
-            }
+            inOrder(() -> {
+                if (why == Cancellation.QUEUE_DELETED) {
+                    owner.consumers.remove(FailoverConsumer.this);
+                    subscriber.cancelled(why);
+                } else {
+                    owner.resigned(leader);
+                }
+            });
+        }
+
+        /** Handles an event after the earlier deliveries, unless the attachment has ended by then. */
+        private void inOrder(Runnable event) {
+            leader.gate.inOrder(() -> {
+                if (!leader.hasEnded()) {
+                    event.run();
+                }
+            });
         }
     }
 }

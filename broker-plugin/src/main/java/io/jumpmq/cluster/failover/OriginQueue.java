@@ -215,7 +215,7 @@ final class OriginQueue {
             settlements.fail(); // Without epochs, a position may now name another message.
         }
         pause().isRetryScheduled = false;
-        Attachment next = new Attachment(route);
+        Attachment next = new Attachment(this, route);
         attachment = next;
         List<FailoverConsumer> resumed = consumers.toResume();
         List<Settlements.Held> claimed = settlements.toClaim();
@@ -359,7 +359,7 @@ final class OriginQueue {
     }
 
     /** Ends the attachment, and schedules the next attempt if the work may wait for it. */
-    private void retry(Attachment leader) {
+    void retry(Attachment leader) {
         Pause current = pause();
         detach();
         if (!route.isReplicated()
@@ -425,6 +425,7 @@ final class OriginQueue {
         }
         leader.port.detach(loop);
         leader.phase = Phase.ENDED;
+        leader.gate.end();
         leader.drainTimeout.cancel();
         attachment = null;
         publishes.detached();

@@ -23,6 +23,7 @@ public final class Origins {
     private final DropCounters drops;
     private final TransferLimits limits;
     private final LongAdder resent = new LongAdder();
+    private final Stalls stalls = new Stalls();
 
     final class OriginLoop {
         final Loop loop;
@@ -80,6 +81,10 @@ public final class Origins {
     /** How many publishes were sent again after the loss of a leader or a lane. Any thread. */
     public long resentPublishes() {
         return resent.sum();
+    }
+
+    public Stalls stalls() {
+        return stalls;
     }
 
     void countResent() {

@@ -158,7 +158,12 @@ final class Publishes {
         leader.port.publish(
                 owner.loop,
                 new NumberedPublish(
-                        owner.origin.origin.id(), number, publish.attempts > 0 || (client != null && client.isResent()), awaitsSafety(publish), false, sent));
+                        owner.origin.origin.id(),
+                        number,
+                        publish.attempts > 0 || (client != null && client.isResent()),
+                        awaitsSafety(publish),
+                        false,
+                        sent));
         publish.attempts++;
         publish.position = Math.min(publish.position, owner.position());
         publish.sentMillis = owner.loop.nowMillis();
@@ -209,8 +214,11 @@ final class Publishes {
         if (publish.publication != null && outcome == PublishOutcome.ACCEPTED) {
             publish.publication.accept(owner.loop);
             return;
-        } else if (publish.publication != null) { if (publish.attempts > 1) { publish.publication.markResent(); }
- publish.publication.answer(owner.loop, outcome);
+        } else if (publish.publication != null) {
+            if (publish.attempts > 1) {
+                publish.publication.markResent();
+            }
+            publish.publication.answer(owner.loop, outcome);
             return;
         }
         DropReason reason = outcome.dropReason();

@@ -16,6 +16,10 @@ final class Requests {
     interface Call<R> {
         void send(LeaderPort leader, Receiver<QueueReply<R>> reply);
 
+        default boolean isDelivery(R result) {
+            return false;
+        }
+
         /** The result for the client. */
         default R accept(R result) {
             return result;
@@ -65,6 +69,11 @@ final class Requests {
         @Override
         public void send(LeaderPort leader, Receiver<QueueReply<Fetched>> reply) {
             leader.get(owner.loop, noAck, reply);
+        }
+
+        @Override
+        public boolean isDelivery(Fetched fetched) {
+            return fetched.delivery() != null;
         }
 
         @Override
@@ -128,7 +137,13 @@ final class Requests {
 
         private void send(Attachment leader) {
             isInFlight = true;
-            call.send(leader.port, reply -> onReply(leader, reply));
+            call.send(leader.port, reply -> {
+                if (reply instanceof QueueReply.Answered<R> answered && call.isDelivery(answered.value())) {
+                    leader.gate.deliver(() -> onReply(leader, reply));
+                } else {
+                    leader.gate.inOrder(() -> onReply(leader, reply));
+                }
+            });
         }
 
         private void onReply(Attachment leader, QueueReply<R> reply) {

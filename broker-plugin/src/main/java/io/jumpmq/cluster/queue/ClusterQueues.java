@@ -24,6 +24,7 @@ import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.failover.Origins;
 import io.jumpmq.cluster.failover.Route;
+import io.jumpmq.cluster.failover.Stalls;
 import io.jumpmq.cluster.legacy.LegacyMove;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
@@ -134,6 +135,11 @@ public final class ClusterQueues implements QueuePlacement {
     /** This node's replicas, once the broker exists. */
     public Replicas replicas() {
         return parts().replicas;
+    }
+
+    /** See {@link Stalls#noteRunning}. */
+    public void noteRunning(long nowMillis) {
+        parts().origins.stalls().noteRunning(nowMillis);
     }
 
     @Override

@@ -60,9 +60,11 @@ public final class RouterNode implements Routers, AutoCloseable {
         final Uplink uplink;
         final RouterListing listing = new RouterListing(loop, endpoint, cluster, rpc, List::of);
         private Set<Address> seeds = Set.of();
+        private final ClusterQueues queues;
         private boolean wasCutOff;
 
         Following(ClusterLoad load, ClusterQueues queues) {
+            this.queues = queues;
             uplink = new Uplink(loop, links, incarnation, follower, endpoint, introduced, load, queues, log);
         }
 
@@ -98,6 +100,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         }
 
         void watch() {
+            queues.noteRunning(loop.nowMillis());
             boolean isCutOff = log.isCutOff();
             if (isCutOff && !wasCutOff) {
                 LOG.warn(

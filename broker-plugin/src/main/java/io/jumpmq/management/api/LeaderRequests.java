@@ -1,8 +1,5 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.management.node.ReplicaHealth;
-import java.util.concurrent.TimeUnit;
-import java.util.Optional;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -15,7 +12,10 @@ import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,9 +36,13 @@ final class LeaderRequests {
     }
 
     /** A handler throws this if the queue's leader is changing and the request has had no effect. It then runs on the next leader. */
-    static final class LeaderChanging extends QueueUnreachableException { private static final long serialVersionUID = 1;
+    static final class LeaderChanging extends QueueUnreachableException {
+        private static final long serialVersionUID = 1;
 
- LeaderChanging(QueueRecord queue) { super(queue); } }
+        LeaderChanging(QueueRecord queue) {
+            super(queue);
+        }
+    }
 
     LeaderRequests(Node node, ScatterGather gathering) {
         this.node = node;
@@ -51,7 +55,8 @@ final class LeaderRequests {
      * @param name identifies the request between nodes
      */
     Function<Call, Answer> route(String name, BiFunction<Call, QueueRecord, Answer> handler) {
-        gathering.part(name, call -> runHere(handler, call, QueueSelection.named(call)).orElseThrow(HttpError::notFound));
+        gathering.part(
+                name, call -> runHere(handler, call, QueueSelection.named(call)).orElseThrow(HttpError::notFound));
         return call -> {
             long deadline = node.clock().nowMillis() + HAND_OVER_MILLIS;
             while (true) {
@@ -61,10 +66,13 @@ final class LeaderRequests {
                         : gathering.forward(name, queue.leaderNode().node(), call);
                 if (answer.isPresent()) {
                     return answer.get();
-                } else if (queue.replicas() == null || new ReplicaHealth(node).isDown(queue) || node.clock().nowMillis() > deadline) {
+                } else if (queue.replicas() == null
+                        || new ReplicaHealth(node).isDown(queue)
+                        || node.clock().nowMillis() > deadline) {
                     throw unreachable(queue);
                 }
-                Call.await(new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
+                Call.await(
+                        new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
             }
         };
     }
@@ -81,14 +89,17 @@ final class LeaderRequests {
     /** Asks a queue that this node leads, and waits for its answer. Call it only while the request has changed nothing. */
     <R> R ask(QueueRecord queue, Request<R> request) {
         QueueReply<R> reply = send(queue, request).get();
- if (reply instanceof QueueReply.NotLeader<R>) { throw new LeaderChanging(queue); }
- return reply.orThrow(queue);
+        if (reply instanceof QueueReply.NotLeader<R>) {
+            throw new LeaderChanging(queue);
+        }
+        return reply.orThrow(queue);
     }
 
     /** Sends a request to a queue that this node leads. The returned supplier waits for the reply. */
- <R> Supplier<QueueReply<R>> send(QueueRecord queue, Request<R> request) {
+    <R> Supplier<QueueReply<R>> send(QueueRecord queue, Request<R> request) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
-        if (leader == null) { return QueueReply.NotLeader::new;
+        if (leader == null) {
+            return QueueReply.NotLeader::new;
         }
         CompletableFuture<QueueReply<R>> reply = new CompletableFuture<>();
         Loop loop = node.broker().queues().loopOf(queue);

@@ -120,7 +120,8 @@ final class QueueDocuments {
     }
 
     /** The consumers of the queue that a call is about, on whatever nodes they are connected. */
-    @Nullable Object consumers(Call call) {
+    @Nullable
+    Object consumers(Call call) {
         return consumers.apply(call.withoutQuery()).document();
     }
 

@@ -1,18 +1,14 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.queue.port.QueueReply;
-import java.util.TreeSet;
-import java.util.NavigableSet;
-import java.util.NavigableMap;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Browsed;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.redrive.ReturnRoute;
-
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.node.Node;
@@ -23,8 +19,11 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -92,9 +91,13 @@ final class RedriveBatch {
         long deadline = node.clock().nowMillis() + MAX_MILLIS;
         next = page.next();
         for (LogListener.Stored stored : page.messages()) {
-            if (stored.position() >= Math.min(end, next) || node.clock().nowMillis() > deadline) { next = Math.min(next, stored.position()); break; }
-remaining.add(stored.position());
-examine(stored); }
+            if (stored.position() >= Math.min(end, next) || node.clock().nowMillis() > deadline) {
+                next = Math.min(next, stored.position());
+                break;
+            }
+            remaining.add(stored.position());
+            examine(stored);
+        }
         List.copyOf(inFlight.keySet()).forEach(this::await);
         int examined = transferred + remaining.headSet(next).size();
         if (examined == 0 && remaining.contains(next)) {
@@ -119,7 +122,7 @@ examine(stored); }
 
     private void examine(LogListener.Stored stored) {
         long position = stored.position();
-ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message());
+        ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message());
         if (onlyKey.isPresent() && (route == null || !route.key().equals(onlyKey.get()))) {
             return;
         } else if (route == null) {
@@ -131,8 +134,10 @@ ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message()
         }
         QueueKey key = new QueueKey(route.queue(), route.key());
         await(key);
- if (position > next) { return; }
- QueueRecord target;
+        if (position > next) {
+            return;
+        }
+        QueueRecord target;
         try {
             target = target(route);
         } catch (AmqpException e) {
@@ -145,8 +150,9 @@ ReturnRoute route = ReturnRoute.of(call.vhost(), source.name(), stored.message()
         } else if (isDryRun) {
             returnedByQueue.merge(key.queue, 1, Integer::sum);
         } else {
-            LeaderRequests.Request<Optional<PublishOutcome>> transfer = (leader, loop, reply) -> leader.transfer(loop, stored, route.message(), target.port(), reply);
-inFlight.put(key, new Sent(position, leaders.send(source, transfer)));
+            LeaderRequests.Request<Optional<PublishOutcome>> transfer =
+                    (leader, loop, reply) -> leader.transfer(loop, stored, route.message(), target.port(), reply);
+            inFlight.put(key, new Sent(position, leaders.send(source, transfer)));
         }
     }
 
@@ -170,14 +176,21 @@ inFlight.put(key, new Sent(position, leaders.send(source, transfer)));
 
     /** Waits for a key's message, if one is in flight. */
     private void await(QueueKey key) {
-        Sent sent = inFlight.remove(key); if (sent == null) { return; }
-QueueReply<Optional<PublishOutcome>> reply = sent.reply.get();
-if (reply instanceof QueueReply.NotLeader<?>) { next = Math.min(next, sent.position); return; }
-PublishOutcome outcome = reply.orThrow(source).orElse(null);
+        Sent sent = inFlight.remove(key);
+        if (sent == null) {
+            return;
+        }
+        QueueReply<Optional<PublishOutcome>> reply = sent.reply.get();
+        if (reply instanceof QueueReply.NotLeader<?>) {
+            next = Math.min(next, sent.position);
+            return;
+        }
+        PublishOutcome outcome = reply.orThrow(source).orElse(null);
         if (outcome == null) {
             leave(sent.position, "delivered to a consumer, or removed meanwhile");
-        } else if (outcome == PublishOutcome.ACCEPTED) { transferred++;
-remaining.remove(sent.position);
+        } else if (outcome == PublishOutcome.ACCEPTED) {
+            transferred++;
+            remaining.remove(sent.position);
             returnedByQueue.merge(key.queue, 1, Integer::sum);
         } else {
             String problem = outcome == PublishOutcome.REFUSED ? "is full" : "did not confirm a message";
@@ -185,6 +198,7 @@ remaining.remove(sent.position);
         }
     }
 
-    private void leave(long position, String reason) { reasonsByPosition.put(position, reason);
+    private void leave(long position, String reason) {
+        reasonsByPosition.put(position, reason);
     }
 }

@@ -378,7 +378,7 @@ final class ChannelConsuming {
                         .add(consumer.number()));
         settling.takeAll((tag, unacked) -> {
             unacked.hold().release();
-connection.ackBarrier().forget(unacked.queue());
+            connection.ackBarrier().forget(unacked.queue());
             if (!unacked.isTakenBack()) {
                 unsettled
                         .computeIfAbsent(unacked.port(), unused -> new ArrayList<>())

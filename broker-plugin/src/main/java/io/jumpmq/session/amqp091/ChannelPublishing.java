@@ -1,6 +1,5 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.queue.forward.DeadLetter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.amqp.EncodedProperties;
@@ -13,6 +12,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -99,7 +99,7 @@ final class ChannelPublishing {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "immediate=true");
         }
         QueuePort[] queues = publisher.route(to.exchange, message);
- message = connection.ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
+        message = connection.ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
         if (connection.gate().blocks(queues)) {
             connection.gate().park(new ParkedMessage(to, message, queues), 0);
         } else {

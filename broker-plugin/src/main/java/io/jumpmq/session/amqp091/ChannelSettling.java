@@ -67,7 +67,11 @@ final class ChannelSettling {
         long now = loop.nowMillis();
         connection.ackBarrier().delivered(source.queueRecord());
         timeouts.delivered(source.queueRecord(), now);
-        return unacked.add(new Unacked(source, delivery.withoutBody(), now, connection.ackBarrier().deliveries().add(delivery.message())));
+        return unacked.add(new Unacked(
+                source,
+                delivery.withoutBody(),
+                now,
+                connection.ackBarrier().deliveries().add(delivery.message())));
     }
 
     /** Keeps a delivery again that a transaction was to settle. */
@@ -164,7 +168,7 @@ final class ChannelSettling {
 
     /** Settles one of those that are settled together; {@link #settled} has to follow. */
     void settleNow(long tag, Unacked held, Settlement how) {
- held.hold().release();
+        held.hold().release();
         if (held.isTakenBack()) {
             connection.ackBarrier().forget(held.queue());
             return;

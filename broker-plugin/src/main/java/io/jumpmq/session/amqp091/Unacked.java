@@ -1,9 +1,9 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.session.HeldDeliveries;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery that waits for its acknowledgement. */
@@ -28,7 +28,8 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
     }
 
     /** Null: it was fetched. */
-    @Nullable ChannelConsumer consumer() {
+    @Nullable
+    ChannelConsumer consumer() {
         return source instanceof ChannelConsumer consumer ? consumer : null;
     }
 

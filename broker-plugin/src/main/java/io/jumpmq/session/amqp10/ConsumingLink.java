@@ -1,6 +1,5 @@
 package io.jumpmq.session.amqp10;
 
-import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -18,6 +17,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
+import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -211,7 +211,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     private void settle(Unsettled unsettled, Settlement how) {
- unsettled.hold.release();
+        unsettled.hold.release();
         session.settle(record, queue, unsettled.delivery, how, unsettled.parkedBefore);
     }
 
@@ -348,7 +348,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             out.setContext(new Unsettled(
                     delivery.withoutBody(),
                     loop.nowMillis(),
-                    session.connection().ackBarrier().parkedSoFar(), session.connection().ackBarrier().deliveries().add(message)));
+                    session.connection().ackBarrier().parkedSoFar(),
+                    session.connection().ackBarrier().deliveries().add(message)));
             link.advance();
         }
         wrote(message.footprint());
@@ -406,7 +407,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         for (var delivery = link.head(); delivery != null; delivery = delivery.next()) {
             if (delivery.getContext() instanceof Unsettled ours) {
                 ours.hold.release();
-session.connection().ackBarrier().forget(record);
+                session.connection().ackBarrier().forget(record);
                 unsettled.add(ours.delivery);
             }
         }

@@ -194,7 +194,7 @@ final class PublishingLink implements LinkMachine {
                 new Message(where.exchange.name(), encoded(key), shared(published.header()), published.body());
         requireTopics(where, message);
         QueuePort[] queues = publisher.route(where.exchange, message);
- message = session.connection().ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
+        message = session.connection().ackBarrier().deliveries().exemptIfCopy(message, publisher, queues);
         if (gate.blocks(queues)) {
             gate.park(new ParkedMessage(delivery, message, where, queues), MAX_PARKED_BYTES);
         } else {

@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue;
 
-import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 import io.jumpmq.broker.queue.settings.RetrySettings;

@@ -1,8 +1,5 @@
 package io.jumpmq.cluster.failover;
 
-import io.jumpmq.metrics.DropReason;
-import io.jumpmq.broker.queue.dedup.Exemption;
-import java.util.HashMap;
 import static io.jumpmq.cluster.ThreeBrokers.LEADER;
 import static io.jumpmq.cluster.ThreeBrokers.STABLE;
 import static io.jumpmq.cluster.ThreeBrokers.THIRD;
@@ -10,10 +7,13 @@ import static io.jumpmq.cluster.failover.RecordingClient.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -141,7 +141,9 @@ class DeduplicationFailoverTest extends FailoverScenario {
         cluster.declareQuorum(Q, ARGUMENTS);
         RecordingClient holder = connect(THIRD).confirming();
         FieldTable fanout = FieldTable.of(Map.of("x-delayed-type", "fanout"));
-        holder.call(new Method.ExchangeDeclare("later", "x-delayed-message", false, true, false, false, false, fanout), Method.ExchangeDeclareOk.class);
+        holder.call(
+                new Method.ExchangeDeclare("later", "x-delayed-message", false, true, false, false, false, fanout),
+                Method.ExchangeDeclareOk.class);
         holder.call(new Method.QueueBind(Q, "later", "", false, FieldTable.EMPTY), Method.QueueBindOk.class);
         send(0, 2);
         holder.consume(Q, 0, false).awaitDeliveries(2);
@@ -156,8 +158,10 @@ class DeduplicationFailoverTest extends FailoverScenario {
         cluster.run(2_000);
 
         assertThat(holder.bodies()).containsExactly("0", "1", "retry");
-        assertThat(holder.deliveries.get(2).content().properties().headers().has(Exemption.HEADER)).isFalse();
-        assertThat(cluster.node(LEADER).broker().counters().drops().total(DropReason.DUPLICATE)).isEqualTo(3);
+        assertThat(holder.deliveries.get(2).content().properties().headers().has(Exemption.HEADER))
+                .isFalse();
+        assertThat(cluster.node(LEADER).broker().counters().drops().total(DropReason.DUPLICATE))
+                .isEqualTo(3);
     }
 
     @Test

@@ -22,7 +22,8 @@ class RepublishedCopyTest {
     void aCopyPassesUntilTheOriginalIsSettledOrReturned(boolean detaches) throws IOException {
         Conversation talk = new Conversation();
         Map<String, Object> window = Map.of("deduplication-window", 600_000);
-        talk.administer(new Command.SetPolicy(SimulatedNode.VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
+        talk.administer(
+                new Command.SetPolicy(SimulatedNode.VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
         talk.say(FrameClient.publisher(0, "/queues/" + Conversation.QUEUE));
         talk.say(FrameClient.consumer(1, Conversation.QUEUE, false));
         talk.grant(1, 10);
@@ -37,7 +38,8 @@ class RepublishedCopyTest {
         talk.publish(0, ORDER);
 
         assertThat(talk.received()).hasSize(2);
-        assertThat(talk.received().get(1).getMessageAnnotations().getValue()).doesNotContainKey(Symbol.valueOf(Exemption.HEADER));
+        assertThat(talk.received().get(1).getMessageAnnotations().getValue())
+                .doesNotContainKey(Symbol.valueOf(Exemption.HEADER));
         assertThat(talk.queue().counters().duplicates).isOne();
     }
 }

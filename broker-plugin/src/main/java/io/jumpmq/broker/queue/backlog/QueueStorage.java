@@ -42,7 +42,7 @@ public final class QueueStorage {
     private Consumer<QueueEntry> afterLoad = entry -> {};
     private long nextPosition;
     private long oldestRemoved = Long.MAX_VALUE;
- private long newestRemoved = -1;
+    private long newestRemoved = -1;
     private long headerBytes;
     private long reservedBytes;
     private boolean hasUnreadable;
@@ -295,9 +295,11 @@ public final class QueueStorage {
     }
 
     /** See {@code MessageQueue.newestRemoved}. */
- public long newestRemoved() { return newestRemoved; }
+    public long newestRemoved() {
+        return newestRemoved;
+    }
 
- /** See {@code MessageQueue.takeOldestRemoved}. */
+    /** See {@code MessageQueue.takeOldestRemoved}. */
     public long takeOldestRemoved() {
         long oldest = oldestRemoved;
         oldestRemoved = Long.MAX_VALUE;
@@ -306,7 +308,7 @@ public final class QueueStorage {
 
     private void delete(QueueEntry entry) {
         oldestRemoved = Math.min(oldestRemoved, entry.position());
- newestRemoved = Math.max(newestRemoved, entry.position());
+        newestRemoved = Math.max(newestRemoved, entry.position());
         release(entry);
         annotations.remove(entry.position());
         entry.setDeath(null);
@@ -403,7 +405,7 @@ public final class QueueStorage {
     /** Deletes all messages below {@code end} from the log, except the spared ones. */
     public void deleteAll(long end, NavigableSet<Long> spared) {
         beforeRemoval.accept(end - 1);
- newestRemoved = Math.max(newestRemoved, end - 1);
+        newestRemoved = Math.max(newestRemoved, end - 1);
         hasUnreadable = false;
         annotations.retainAll(spared);
         long from = 0;

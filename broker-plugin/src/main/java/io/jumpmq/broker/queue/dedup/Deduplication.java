@@ -1,13 +1,13 @@
 package io.jumpmq.broker.queue.dedup;
 
 import io.jumpmq.broker.message.Delay;
-import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -51,7 +51,8 @@ public final class Deduplication {
     /** When the last id was accepted that the limit has evicted. */
     private long evictedMillis = Long.MIN_VALUE;
 
-    public Deduplication(DeduplicationSettings settings, QueueStorage storage, QueueOutput output, QueueCounters counters) {
+    public Deduplication(
+            DeduplicationSettings settings, QueueStorage storage, QueueOutput output, QueueCounters counters) {
         this.settings = settings;
         this.storage = storage;
         this.output = output;
@@ -77,7 +78,8 @@ public final class Deduplication {
     public boolean knows(MessageId id, Message message, long nowMillis) {
         expire(nowMillis);
         long start = startMillis(nowMillis);
-        return persistentIds.contains(id, start) || (!storage.isPersistent(message) && transientIds.contains(id, start));
+        return persistentIds.contains(id, start)
+                || (!storage.isPersistent(message) && transientIds.contains(id, start));
     }
 
     /** Whether {@link #discard} would discard a message. */
@@ -117,7 +119,7 @@ public final class Deduplication {
             log.appended(entry.position());
         }
         add(entry.persistent ? persistentIds : transientIds, id, nowMillis - shortening(entry.message()));
- sweepAtMillis = Math.min(sweepAtMillis, nowMillis + SWEEP_MILLIS);
+        sweepAtMillis = Math.min(sweepAtMillis, nowMillis + SWEEP_MILLIS);
         report(nowMillis);
     }
 
@@ -137,7 +139,7 @@ public final class Deduplication {
     void restore(MessageId id, boolean persistent, long acceptedMillis, long nowMillis) {
         IdSet ids = persistent ? persistentIds : transientIds;
         long start = startMillis(nowMillis);
- if (acceptedMillis > start && !ids.contains(id, start)) {
+        if (acceptedMillis > start && !ids.contains(id, start)) {
             add(ids, id, Math.min(acceptedMillis, nowMillis));
         }
     }

@@ -13,7 +13,8 @@ public final class Exemption {
     private Exemption() {}
 
     public static Message grant(Message message) {
-        return new Message(message.exchange(), message.routingKey(), message.header().with(HEADER, 1), message.body());
+        return new Message(
+                message.exchange(), message.routingKey(), message.header().with(HEADER, 1), message.body());
     }
 
     static boolean isGranted(Message message) {

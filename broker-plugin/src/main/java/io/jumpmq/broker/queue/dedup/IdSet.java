@@ -63,7 +63,8 @@ final class IdSet {
             sequence -= distance;
             long[] chunk = chunk(sequence);
             int at = offset(sequence);
-            if (chunk[at] == id.high() && chunk[at + 1] == id.low()) { return millis(sequence) > afterMillis;
+            if (chunk[at] == id.high() && chunk[at + 1] == id.low()) {
+                return millis(sequence) > afterMillis;
             }
             distance = chunk[at + 2] & DISTANCE_MASK;
         }

@@ -1,16 +1,16 @@
 package io.jumpmq.broker.queue.dedup;
 
-import io.jumpmq.broker.queue.settings.IdSource;
-import java.util.Objects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The XXH3-128 hash of a message's id. It is stored, so its derivation must not change. */
@@ -20,14 +20,19 @@ public record MessageId(long high, long low) {
     /** Null if the message has no id, or an empty one. A dead letter has none, since it may return to its queue. */
     public static @Nullable MessageId of(MessageHeader header, IdSource source) {
         FieldTable headers = header.headers();
- return headers.has("x-death") ? null : of(header, headers, source); }
+        return headers.has("x-death") ? null : of(header, headers, source);
+    }
 
- /** As {@link #of(MessageHeader, IdSource)}, but also for a dead letter, whose copy may lack {@code x-death}. */
- public static @Nullable MessageId ofOriginal(MessageHeader header, IdSource source) { return of(header, header.headers(), source); }
+    /** As {@link #of(MessageHeader, IdSource)}, but also for a dead letter, whose copy may lack {@code x-death}. */
+    public static @Nullable MessageId ofOriginal(MessageHeader header, IdSource source) {
+        return of(header, header.headers(), source);
+    }
 
- private static @Nullable MessageId of(MessageHeader header, FieldTable headers, IdSource source) { Object value = headers.get(Objects.requireNonNullElse(source.header(), IdSource.DEFAULT_HEADER));
+    private static @Nullable MessageId of(MessageHeader header, FieldTable headers, IdSource source) {
+        Object value = headers.get(Objects.requireNonNullElse(source.header(), IdSource.DEFAULT_HEADER));
         byte[] id = value == null ? null : bytes(value);
-        if ((id == null || id.length == 0) && source.header() == null) { id = header.messageIdBytes();
+        if ((id == null || id.length == 0) && source.header() == null) {
+            id = header.messageIdBytes();
         }
         if (id == null || id.length == 0) {
             return null;

@@ -1,10 +1,10 @@
 package io.jumpmq.broker.queue.forward;
 
-import io.jumpmq.broker.queue.dedup.Exemption;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -42,7 +42,8 @@ public final class DeadLetter {
     public static final String PATH = "x-death-path";
 
     /** The headers that must not leave the broker. */
-    public static final List<String> INTERNAL_HEADERS = List.of(FAILED_DELIVERIES, PATH, ForwardReceipts.HEADER, Exemption.HEADER);
+    public static final List<String> INTERNAL_HEADERS =
+            List.of(FAILED_DELIVERIES, PATH, ForwardReceipts.HEADER, Exemption.HEADER);
 
     private static final String DEATHS = "x-death";
     private static final String COUNT = "count";

@@ -57,12 +57,15 @@ public final class StateRecords {
 
     /** Replaces a slot's value. The caller must not change the array afterwards. */
     public void save(StateSlot slot, byte[] value) {
- save(slot, value, isDurable); }
+        save(slot, value, isDurable);
+    }
 
- /** As {@link #save}, for a value that has to survive a failover, but not a restart of all replicas. */
- public void saveTransient(StateSlot slot, byte[] value) { save(slot, value, false); }
+    /** As {@link #save}, for a value that has to survive a failover, but not a restart of all replicas. */
+    public void saveTransient(StateSlot slot, byte[] value) {
+        save(slot, value, false);
+    }
 
- private void save(StateSlot slot, byte[] value, boolean persistent) {
+    private void save(StateSlot slot, byte[] value, boolean persistent) {
         values.put(slot.number, value);
         List<Long> earlier = records.entrySet().stream()
                 .filter(record -> record.getValue() == slot.number)

@@ -12,8 +12,8 @@ public enum StateSlot {
     /** The ids in the deduplication window. They take many records. */
     IDS(4),
 
- /** The numbers of the publishes that other nodes may resend. */
- STAMPS(9),
+    /** The numbers of the publishes that other nodes may resend. */
+    STAMPS(9),
 
     /** The position of an ordered ring's gate, and when it released which messages. */
     GATE(8);

@@ -32,7 +32,7 @@ public final class Publication {
     private final Settlement settlement;
     private RouteStamp route = RouteStamp.NONE;
     private boolean isResent;
- private int open;
+    private int open;
     private boolean isInSomeQueue;
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
 
@@ -111,12 +111,16 @@ public final class Publication {
     }
 
     /** Whether a queue that has not accepted the message may still have delivered it, before a failover. */
- public boolean isResent() { return isResent; }
+    public boolean isResent() {
+        return isResent;
+    }
 
- /** See {@link #isResent}. On the publisher's loop. */
- public void markResent() { isResent = true; }
+    /** See {@link #isResent}. On the publisher's loop. */
+    public void markResent() {
+        isResent = true;
+    }
 
- /** Whether it was made for at least one queue that has not answered. */
+    /** Whether it was made for at least one queue that has not answered. */
     public boolean hasQueues() {
         return open > 0;
     }

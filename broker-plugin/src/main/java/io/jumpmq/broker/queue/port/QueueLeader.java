@@ -1,11 +1,11 @@
 package io.jumpmq.broker.queue.port;
 
-import io.jumpmq.broker.message.Message;
-import java.util.Optional;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
+import java.util.Optional;
 
 /**
  * A queue as it runs on the node that leads it. Call these methods on the queue's loop, and pass the callbacks of its log on to it.
@@ -74,7 +74,12 @@ public interface QueueLeader extends LeaderPort, LogListener {
      *
      * @param returned the message as the target gets it
      */
-    void transfer(Loop from, Stored message, Message returned, QueuePort target, Receiver<QueueReply<Optional<PublishOutcome>>> answer);
+    void transfer(
+            Loop from,
+            Stored message,
+            Message returned,
+            QueuePort target,
+            Receiver<QueueReply<Optional<PublishOutcome>>> answer);
 
     /**
      * Cancels all consumers as moved, without auto-delete, and releases all unsettled deliveries. The queue goes on serving. For a move

@@ -79,7 +79,8 @@ public record QueueSettings(
                 singleActiveConsumer,
                 consumerTimeoutMillis,
                 null,
-                RetrySettings.NONE, DeduplicationSettings.NONE);
+                RetrySettings.NONE,
+                DeduplicationSettings.NONE);
     }
 
     /** What is dropped or refused when a queue is full. */
@@ -105,9 +106,11 @@ public record QueueSettings(
         return elastic != null || retry.isEnabled();
     }
 
-    public long deduplicationMillis() { return deduplication.windowMillis(); }
+    public long deduplicationMillis() {
+        return deduplication.windowMillis();
+    }
 
- /** Whether they differ in nothing that is fixed when a queue is declared. */
+    /** Whether they differ in nothing that is fixed when a queue is declared. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable
                 && autoDelete == next.autoDelete

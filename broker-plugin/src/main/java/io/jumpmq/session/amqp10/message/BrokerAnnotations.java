@@ -39,7 +39,8 @@ public final class BrokerAnnotations {
             DELIVERY_COUNT,
             DURABLE_OMITTED,
             FAILURES_BEFORE_DEATH,
-            DeadLetter.PATH, Exemption.HEADER);
+            DeadLetter.PATH,
+            Exemption.HEADER);
 
     private static final byte[] ONLY_DURABLE_OMITTED = withDurableOmitted(new MapSection());
 

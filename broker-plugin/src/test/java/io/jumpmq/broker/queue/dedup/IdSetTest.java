@@ -26,7 +26,9 @@ class IdSetTest {
             first = round % 10 == 0 ? all.size() : random.nextInt(first, all.size());
             set.removeUntil(START + first);
 
-            assertThat(all.stream().filter(id -> set.contains(id, Long.MIN_VALUE)).toList())
+            assertThat(all.stream()
+                            .filter(id -> set.contains(id, Long.MIN_VALUE))
+                            .toList())
                     .as("seed %d", seed)
                     .isEqualTo(all.subList(first, all.size()));
             assertThat(set.bytes()).isLessThanOrEqualTo(40L * set.size() + 14_000);

@@ -1,10 +1,10 @@
 package io.jumpmq.broker.queue.dedup;
 
-import io.jumpmq.broker.queue.settings.IdSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.FieldTable;
