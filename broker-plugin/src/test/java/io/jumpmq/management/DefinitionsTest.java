@@ -175,7 +175,6 @@ class DefinitionsTest {
             {"queues":[{"vhost":"/"}]}                                                                                          | queues[0]
             {"queues":[{"name":"","vhost":"/"}]}                                                                                | queues[0]
             {"queues":"none"}                                                                                                   | queues must be an array
-            {"exchanges":[{"name":"e","vhost":"/","type":"nonsense"}]}                                                           | exchanges[0] ('e')
             {"exchanges":[{"name":"e","vhost":"/","type":"x-consistent-hash","arguments":{"hash-property":"app_id"}}]}            | exchanges[0] ('e')
             {"bindings":[{"source":"amq.topic","vhost":"/","destination":"nobody","destination_type":"queue"}]}                  | bindings[0] ('nobody')
             {"users":[{"name":"u","tags":"","password_hash":"!"}]}                                                               | users[0] ('u')

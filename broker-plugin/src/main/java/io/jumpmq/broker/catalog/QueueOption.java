@@ -4,7 +4,9 @@ import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.value.FieldTable;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -80,7 +82,8 @@ public enum QueueOption {
     }
 
     /** A {@link String}, {@link Long} or {@link Double}; null if the value is absent or invalid. */
-    @Nullable Object parse(@Nullable Object given) {
+    @Nullable
+    Object parse(@Nullable Object given) {
         return valid.parser.apply(String.valueOf(given));
     }
 
@@ -89,19 +92,33 @@ public enum QueueOption {
     }
 
     /** Why the argument is invalid; null if it is valid or absent. */
-    @Nullable String fault(FieldTable arguments) {
+    @Nullable
+    String fault(FieldTable arguments) {
         Object given = arguments.get(argument());
         return arguments.has(argument()) && parse(given) == null ? whyInvalid(given) : null;
     }
 
     /** The value in effect: the lower of two integers, else the policy's, else the argument's. Null if unset. */
-    @Nullable Object value(FieldTable arguments, EffectivePolicy policy) {
+    @Nullable
+    Object value(FieldTable arguments, EffectivePolicy policy) {
         Object argument = parse(arguments.get(argument()));
         Object ofPolicy = policy.definition().get(key);
         if (argument instanceof Long a && ofPolicy instanceof Long b) {
             return Math.min(a, b);
         }
         return ofPolicy == null ? argument : ofPolicy;
+    }
+
+    /** The arguments with an invalid value, each with the reason. */
+    public static Map<String, String> faults(FieldTable arguments) {
+        Map<String, String> faults = new LinkedHashMap<>();
+        for (QueueOption option : values()) {
+            String fault = option.fault(arguments);
+            if (fault != null) {
+                faults.put(option.argument(), fault);
+            }
+        }
+        return faults;
     }
 
     /** Refuses a new queue with an invalid value (406). */

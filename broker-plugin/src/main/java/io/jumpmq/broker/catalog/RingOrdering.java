@@ -2,7 +2,9 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.value.FieldTable;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,15 @@ public record RingOrdering(long timeoutMillis) {
                 ? value instanceof Boolean
                 : value instanceof Long millis && millis >= 0 && millis <= Integer.MAX_VALUE;
         return isValid ? value : null;
+    }
+
+    /** The arguments with an invalid value, each with the reason. */
+    public static Map<String, String> faults(FieldTable arguments) {
+        Map<String, String> faults = new LinkedHashMap<>();
+        KEYS.stream()
+                .filter(key -> arguments.has(argument(key)) && read(key, arguments) == null)
+                .forEach(key -> faults.put(argument(key), expected(key)));
+        return faults;
     }
 
     /** Describes a key's valid values. */

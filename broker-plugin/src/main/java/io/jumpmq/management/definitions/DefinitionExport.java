@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Definitions as a document, rings beside them. */
 final class DefinitionExport {
+    static final String PRODUCT = "JumpMQ";
+
     private final Node node;
 
     DefinitionExport(Node node) {
@@ -80,7 +82,7 @@ final class DefinitionExport {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("rabbit_version", node.settings().rabbitMqVersion());
         map.put("rabbitmq_version", node.settings().rabbitMqVersion());
-        map.put("product_name", "JumpMQ");
+        map.put("product_name", PRODUCT);
         map.put("product_version", node.version());
         return map;
     }

@@ -3,16 +3,17 @@ package io.jumpmq.management.definitions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.QueueOption;
+import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.AccessResources;
 import io.jumpmq.management.api.Documents;
@@ -24,15 +25,19 @@ import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.api.UserLimitResources;
+import io.jumpmq.management.definitions.ImportCommands.Stage;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.ObjectNames;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.text.Suggestion;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -50,10 +55,6 @@ final class DefinitionImport {
     /** Top-level objects of RabbitMQ's exports that only describe the exported virtual host. */
     private static final Set<String> DESCRIPTIONS = Set.of("metadata", "limits");
 
-    /** Exchange types that RabbitMQ has, with plugins, and that are not here unless a plugin brings them. */
-    private static final Set<String> TYPES_OF_PLUGINS = Set.of(
-            "x-event", "x-federation-upstream", "x-jms-topic", "x-local-random", "x-recent-history", "x-super-stream");
-
     private final Node node;
     private final @Nullable String into;
     private final int nodes;
@@ -62,6 +63,11 @@ final class DefinitionImport {
 
     /** The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too. */
     private final Set<List<String>> skipped = new HashSet<>();
+
+    /** The policies of the file that order rings. */
+    private final List<Command.SetPolicy> ordering = new ArrayList<>();
+
+    private boolean isJumpMqExport;
 
     /**
      * An import.
@@ -81,6 +87,8 @@ final class DefinitionImport {
      * @throws HttpError when an element is bad, which it names; nothing has changed then
      */
     ImportReport load(Fields document, String user) {
+        isJumpMqExport = DefinitionExport.PRODUCT.equals(
+                document.node().path("product_name").textValue());
         for (DefinitionSection section : DefinitionSection.values()) {
             int index = 0;
             for (Fields fields : document.objects(section.key())) {
@@ -142,7 +150,7 @@ final class DefinitionImport {
 
         void add(Command... carriedOut) {
             for (Command command : carriedOut) {
-                commands.add(place, command);
+                commands.add(stageOf(section, command), place, command);
             }
             report.imported(section, item());
             fields.node()
@@ -150,6 +158,11 @@ final class DefinitionImport {
                     .forEachRemaining(field -> section.meantBy(field, fields.node())
                             .ifPresent(meant ->
                                     warn("the field '" + field + "' is ignored; did you mean '" + meant + "'?")));
+        }
+
+        /** A further command for an element that was added. */
+        void also(Command command) {
+            commands.add(stageOf(section, command), place, command);
         }
 
         void skip(String reason) {
@@ -166,6 +179,28 @@ final class DefinitionImport {
             String description = section.describe(fields.node()) + (vhost == null ? "" : " in vhost '" + vhost + "'");
             return new ImportReport.Item(section.key(), name, vhost, description);
         }
+    }
+
+    private Stage stageOf(DefinitionSection section, Command command) {
+        if (command instanceof Command.SetVhostLimits set) {
+            VirtualHost vhost = node.broker().catalog().vhost(set.vhost());
+            boolean isLooser = vhost != null
+                    && set.limits().maxQueues().orElse(Integer.MAX_VALUE)
+                            > vhost.limits().maxQueues().orElse(Integer.MAX_VALUE);
+            return isLooser ? Stage.ACCESS : Stage.LIMITS;
+        } else if (command instanceof Command.DeclareExchange
+                || (command instanceof Command.Bind bind && isForbiddenByOrdering(bind))) {
+            return Stage.EXCHANGES;
+        }
+        return section.isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
+    }
+
+    /** Other bindings keep the file's order, which decides a ring's buckets if the file does not have the ring. */
+    private boolean isForbiddenByOrdering(Command.Bind bind) {
+        return bind.kind() == DestinationKind.EXCHANGE
+                && ordering.stream()
+                        .anyMatch(set -> set.vhost().equals(bind.vhost())
+                                && set.policy().pattern().fits(bind.source()));
     }
 
     /** Whatever is wrong with an element is reported with its place and its name. */
@@ -215,17 +250,15 @@ final class DefinitionImport {
                 streams ? "" : AccessResources.queueType(fields)));
         if (fields.truth("protected_from_deletion", metadata.truth("protected_from_deletion", false))) {
             if (DeletionProtection.isSupported(node.broker().catalog().cluster())) {
-                commands.add(element.place, new Command.SetVhostProtection(element.name, true));
+                element.also(new Command.SetVhostProtection(element.name, true));
             } else {
                 element.warn("it is not protected from deletion: import it again when all nodes are upgraded");
             }
         }
         if (fields.node().path("limits").isObject()
                 && !fields.node().path("limits").isEmpty()) {
-            commands.add(
-                    element.place,
-                    RuntimeParameters.command(
-                            RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
+            element.also(RuntimeParameters.command(
+                    RuntimeParameters.LIMITS, element.name, "limits", fields.object("limits")));
             warnOfUnknownLimits(element, fields.object("limits"), AccessResources.LIMITS);
         }
         if (fields.node().path("tracing").asBoolean()) {
@@ -255,10 +288,10 @@ final class DefinitionImport {
         });
     }
 
-    /** The id of the cluster that wrote the file is no definition: no import takes it, RabbitMQ's neither. */
-    private static void addGlobalParameter(Element element, Fields fields) {
+    /** RabbitMQ exports internal state, such as its cluster's id, which is no definition. JumpMQ exports only what users set. */
+    private void addGlobalParameter(Element element, Fields fields) {
         String name = fields.requiredText("name");
-        if (!name.startsWith("internal")) {
+        if (!name.startsWith("internal") || isJumpMqExport) {
             element.add(GlobalParameterResources.command(name, fields.node().path("value")));
         } else if (!name.equals("internal_cluster_id")) {
             element.skip("names that begin with 'internal' are reserved");
@@ -281,13 +314,16 @@ final class DefinitionImport {
     }
 
     private void addPolicy(Element element, Fields policy, boolean operator) {
-        if (!operator && policy.text("apply-to", "all").equals("streams")) {
+        if (!operator && !isJumpMqExport && policy.text("apply-to", "all").equals("streams")) {
             element.skip(NO_STREAMS);
             return;
         }
         Command.SetPolicy command =
                 PolicyResources.command(element.vhost(), element.fields.requiredText("name"), policy, operator);
         element.add(command);
+        if (Boolean.TRUE.equals(command.policy().definition().get("ordered"))) {
+            ordering.add(command);
+        }
         MissingReplicas.of(command.policy(), nodes).ifPresent(element::warn);
         if (command.policy().definition().keySet().stream().anyMatch(key -> key.startsWith("federation-"))) {
             element.warn(NO_FEDERATION);
@@ -304,6 +340,7 @@ final class DefinitionImport {
             element.skip(NO_STREAMS);
             return;
         }
+        arguments = withoutInvalid(element, arguments, QueueOption.faults(arguments));
         if (type.equals("quorum") && arguments.get(QUEUE_TYPE) == null) {
             arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
         }
@@ -317,10 +354,23 @@ final class DefinitionImport {
                 node.broker().operator()));
         List<MemberWeight> weights = MemberResources.weights(fields.object("member_weights"));
         if (!weights.isEmpty()) {
-            commands.add(element.place, new Command.SetMemberWeights(element.vhost(), name, weights));
+            element.also(new Command.SetMemberWeights(element.vhost(), name, weights));
         }
         MissingReplicas.of(arguments, nodes).ifPresent(element::warn);
         warn(element, IgnoredSettings.ofQueue(arguments));
+    }
+
+    /** Earlier releases stored some arguments unchecked. An invalid one had no effect on the broker that exported it. */
+    private FieldTable withoutInvalid(Element element, FieldTable arguments, Map<String, String> faults) {
+        if (!isJumpMqExport) {
+            return arguments;
+        }
+        FieldTable valid = arguments;
+        for (Map.Entry<String, String> fault : faults.entrySet()) {
+            element.warn("the argument " + fault.getKey() + " is left out: " + fault.getValue());
+            valid = valid.without(fault.getKey());
+        }
+        return valid;
     }
 
     private static void warn(Element element, List<IgnoredSetting> ignored) {
@@ -334,12 +384,18 @@ final class DefinitionImport {
         String type = fields.requiredText("type");
         String routingType =
                 type.equals("x-delayed-message") ? fields.object("arguments").text("x-delayed-type", type) : type;
-        if (isOfMissingPlugin(element.vhost(), name, routingType)) {
+        if (node.broker().catalog().exchangeTypes().stream()
+                .noneMatch(known -> known.name().equals(routingType))) {
             skipped.add(List.of(element.vhost(), "exchange", name));
-            element.skip("unsupported exchange type " + routingType + ": no plugin provides it");
+            element.skip("unsupported exchange type " + routingType + ": no plugin provides it"
+                    + alternativeTo(routingType));
             return;
         }
-        warn(element, IgnoredSettings.ofExchange(type, routingType, fields.table("arguments")));
+        FieldTable arguments = fields.table("arguments");
+        if (routingType.equals(ConsistentHashExchange.NAME)) {
+            arguments = withoutInvalid(element, arguments, RingOrdering.faults(arguments));
+        }
+        warn(element, IgnoredSettings.ofExchange(type, routingType, arguments));
         element.add(new Command.DeclareExchange(
                 element.vhost(),
                 name,
@@ -347,20 +403,18 @@ final class DefinitionImport {
                 fields.truth("durable", true),
                 fields.truth("auto_delete", false),
                 fields.truth("internal", false),
-                fields.table("arguments"),
+                arguments,
                 node.broker().operator()));
     }
 
-    /** One of RabbitMQ's; or of this node's own, which has exchanges that wait for it. */
-    private boolean isOfMissingPlugin(String vhost, String name, String type) {
-        Catalog catalog = node.broker().catalog();
-        if (catalog.exchangeTypes().stream().anyMatch(known -> known.name().equals(type))) {
-            return false;
-        }
-        VirtualHost in = catalog.vhost(vhost);
-        ExchangeRecord there = in == null ? null : in.exchange(name);
-        return TYPES_OF_PLUGINS.contains(type)
-                || (there != null && there.waitsForType() && there.routingType().equals(type));
+    private String alternativeTo(String type) {
+        return type.equals("x-message-deduplication")
+                ? "; give its queues the argument x-deduplication-window instead"
+                : Suggestion.of(
+                        type,
+                        node.broker().catalog().exchangeTypes().stream()
+                                .map(known -> known.name())
+                                .toList());
     }
 
     private void addBinding(Element element, Fields fields) {
@@ -392,6 +446,15 @@ final class DefinitionImport {
         List<Command.Weight> runs = written.runs().stream()
                 .map(run -> new Command.Weight(run.kind(), element.resolve(run.destination()), run.weight()))
                 .toList();
+        if (skipped.contains(List.of(element.vhost(), "exchange", exchange))) {
+            element.skip("its exchange was skipped");
+            return;
+        } else if (runs.stream()
+                .anyMatch(run ->
+                        skipped.contains(List.of(element.vhost(), Documents.kind(run.kind()), run.destination())))) {
+            element.skip("one of its destinations was skipped, so the ring is built from the other bindings");
+            return;
+        }
         Command.RingArray array = new Command.RingArray(written.algorithm(), written.epoch(), runs);
         requireNoOthers(element.vhost(), exchange, array);
         element.add(new Command.RestoreRing(element.vhost(), exchange, array, OptionalLong.empty()));

@@ -6,17 +6,34 @@ import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /** Commands, and where in the file each comes from. */
 final class ImportCommands {
-    private final List<Command> commands = new ArrayList<>();
-    private final List<String> places = new ArrayList<>();
+    /**
+     * When a command runs. A limit or a policy restricts only what is added after it, so a broker can hold objects that it
+     * would now refuse. An import creates those first.
+     */
+    enum Stage {
+        /** Virtual hosts, users, and limits that become looser. */
+        ACCESS,
+        /** Exchanges, and the bindings between them that a policy would forbid. */
+        EXCHANGES,
+        /** Policies, then the queues that they place, then bindings and rings. */
+        TOPOLOGY,
+        /** Limits that become tighter. */
+        LIMITS
+    }
 
-    void add(String place, Command command) {
-        places.add(place);
-        commands.add(command);
+    private record Step(Stage stage, String place, Command command) {}
+
+    private final List<Step> steps = new ArrayList<>();
+
+    /** The commands of a stage run in the order in which they are added. */
+    void add(Stage stage, String place, Command command) {
+        steps.add(new Step(stage, place, command));
     }
 
     /**
@@ -25,15 +42,16 @@ final class ImportCommands {
      * @throws HttpError when one is refused; it names the element
      */
     void carryOut(CatalogActor catalog, String user) {
-        if (commands.isEmpty()) {
+        if (steps.isEmpty()) {
             return;
         }
+        steps.sort(Comparator.comparing(Step::stage));
         try {
-            catalog.administer(commands, user).join();
+            catalog.administer(steps.stream().map(Step::command).toList(), user).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof RefusedCommandException refused) {
-                throw HttpError.badRequest(
-                        places.get(refused.index()) + ": " + refused.reason().getMessage());
+                throw HttpError.badRequest(steps.get(refused.index()).place + ": "
+                        + refused.reason().getMessage());
             } else if (e.getCause() instanceof AmqpException refused) {
                 throw HttpError.of(refused);
             }

@@ -23,7 +23,11 @@ class ZonesTest {
 
     /** One node for each letter, which is its zone; a dash is a node without one. */
     private void form(String zones) {
-        cluster = new ReplicatedCatalog(zones.length(), ClusterRecord.ZONES);
+        form(zones, ClusterRecord.ZONES);
+    }
+
+    private void form(String zones, int catalogVersion) {
+        cluster = new ReplicatedCatalog(zones.length(), catalogVersion);
         for (int i = 0; i < zones.length(); i++) {
             String zone = zones.substring(i, i + 1).replace("-", "");
             cluster.run(new Command.TagNode(node(i + 1), NodeTags.of(Map.of("az", zone, "rack", "r" + i / 3), "az")));
@@ -61,6 +65,21 @@ class ZonesTest {
         cluster.quorum("q", 1, Map.of("x-quorum-initial-group-size", size));
         assertThat(placement("q")).isEqualTo(expected);
         assertThat(zones("q").majorityZone(cluster.set("q").nodes())).isEqualTo(majorityZone);
+    }
+
+    /** The leader is on node 1, and the last node has no replica. */
+    @ParameterizedTest
+    @CsvSource({"baca, 6, 2", "baca, 5, 1", "abca, 6, 1", "abcd, 6, 1", "abbc, 6, 2", "----, 6, 1"})
+    void aMoveDropsAReplicaInTheFullestZone(String nodes, int catalogVersion, int dropped) {
+        form(nodes, catalogVersion);
+        cluster.down(4);
+        cluster.quorum("q", 1, Map.of("x-member-placement-tag", "none"));
+        cluster.down();
+        cluster.run(policy("az", false));
+        assertThat(cluster.set("q").nodes()).hasSameElementsAs(nodes(1, 2, 3));
+
+        cluster.run(new Command.MoveQueue(V, "q", node(4)));
+        assertThat(cluster.set("q").leaving()).isEqualTo(node(dropped));
     }
 
     @Test

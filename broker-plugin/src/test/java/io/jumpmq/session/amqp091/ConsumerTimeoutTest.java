@@ -146,6 +146,17 @@ class ConsumerTimeoutTest {
     }
 
     @Test
+    void aLaterDeclarationMayDifferAndChangesNothing() {
+        declare(Map.of("x-consumer-timeout", 10_000));
+        declare(Map.of("x-consumer-timeout", 60_000));
+        declare(Map.of());
+        publish(1);
+        heard(client, out -> FrameWriter.method(out, 1, new Method.BasicGet("q", false)));
+        broker.advance(11_000);
+        assertThat(heard(client)).containsExactly(LATE.formatted(10_000));
+    }
+
+    @Test
     void aPolicyCountsForWhatIsOutThereAlready() {
         declare(Map.of());
         heard(client, ConsumerTimeoutTest::consume);

@@ -273,10 +273,10 @@ final class ReplicaDraft {
         successor = node;
     }
 
-    void move(NodeId node) {
+    void move(NodeId node, NodeId replaced) {
         add(node);
         successor = node;
-        leaving = leader.node();
+        leaving = replaced;
         isMove = true;
     }
 

@@ -9,12 +9,17 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Decides operators' commands about one queue's replicas: refuses each with its reason, or has a {@link ReplicaDraft} carry it out. */
 final class ReplicaOperations {
+    /** Once all members know this catalog version, a move keeps a queue's replicas spread over zones. */
+    private static final int ZONED_MOVES = 6;
+
     private final Catalog catalog;
 
     ReplicaOperations(Catalog catalog) {
@@ -81,7 +86,27 @@ final class ReplicaOperations {
             throw refused(queue + " is exclusive: it stays on the node of its connection");
         }
         requireSettled(queue, set);
-        return set.replicaOn(node) != null ? transfer(queue, node) : edit(queue, set, draft -> draft.move(node));
+        return set.replicaOn(node) != null
+                ? transfer(queue, node)
+                : edit(queue, set, draft -> draft.move(node, replacedBy(node, queue, set)));
+    }
+
+    /** The replica that a move drops: the leader's, unless another zone would have more replicas than the leader's. */
+    private NodeId replacedBy(NodeId target, QueueRecord queue, ReplicaSet set) {
+        NodeId leader = set.leader().node();
+        if (!catalog.cluster().allKnow(ZONED_MOVES)) {
+            return leader;
+        }
+        List<NodeId> withTarget = new ArrayList<>(set.nodes());
+        withTarget.add(target);
+        return Collections.min(
+                set.nodes(),
+                Zones.of(queue, catalog.cluster())
+                        .leastUsedFirst(withTarget)
+                        .reversed()
+                        .thenComparing(node -> !node.equals(leader))
+                        .thenComparing(set.inSync()::contains)
+                        .thenComparing(NodeAvailability.BY_ID));
     }
 
     List<Change> force(QueueRecord queue, NodeId node) {

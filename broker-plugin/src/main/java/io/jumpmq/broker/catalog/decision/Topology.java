@@ -35,6 +35,14 @@ import java.util.Map;
 final class Topology {
     private static final String RESERVED = "amq.";
 
+    /** Once all members know this catalog version, a queue may be declared again with another consumer timeout. */
+    private static final int ANY_CONSUMER_TIMEOUT = 6;
+
+    /** The arguments that a declaration of an existing queue must repeat, as in RabbitMQ. */
+    private static final List<String> COMPARED = QueueArguments.NAMES.stream()
+            .filter(name -> !name.equals("x-consumer-timeout"))
+            .toList();
+
     private final ExchangeTypes types;
     private final HoldingQueues holding;
 
@@ -129,7 +137,10 @@ final class Topology {
                 throw existing.locked();
             }
             Inequivalence.require(
-                    typed(declare.arguments()), typed(existing.arguments()), QueueArguments.NAMES, existing);
+                    typed(declare.arguments()),
+                    typed(existing.arguments()),
+                    cluster.allKnow(ANY_CONSUMER_TIMEOUT) ? COMPARED : QueueArguments.NAMES,
+                    existing);
             if (knowsElastic) {
                 ElasticArguments.requireEquivalent(declare.arguments(), existing);
             }
