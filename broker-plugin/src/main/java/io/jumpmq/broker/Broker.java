@@ -228,6 +228,11 @@ public final class Broker {
         }
 
         @Override
+        public void queueLostKeys(QueueRecord queue) {
+            queues.lostKeys(queue);
+        }
+
+        @Override
         public void vhostDeleted(String vhost) {
             listeners.forEach(listener -> listener.vhostDeleted(vhost));
         }

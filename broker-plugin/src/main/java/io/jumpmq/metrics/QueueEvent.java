@@ -5,12 +5,15 @@ import io.jumpmq.ring.Assignment;
 /** What a queue reports for the log. */
 public sealed interface QueueEvent {
     /**
-     * The queues that gained keys of an ordered ring no longer wait for the queue that lost them. One queue reports it.
+     * The queues that gained keys of an ordered ring no longer wait for the queue that lost them, which reports it.
      *
      * @param isUnreachable whether the losing queue did not answer, rather than settle nothing
      */
     record DrainTimedOut(String exchange, String queue, long timeoutMillis, boolean isUnreachable)
             implements QueueEvent {}
+
+    /** As {@link DrainTimedOut}, for the second queue of a chain of waits that fails. All waits behind it have ended too. */
+    record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
     /** An ordered ring's wait holds more messages than the queue's length limit, so the queue withholds credit. */
     record GateFull() implements QueueEvent {}

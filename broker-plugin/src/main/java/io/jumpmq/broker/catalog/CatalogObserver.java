@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /** Receives the catalog's changes, on the catalog's loop. */
 public interface CatalogObserver {
     /** A queue came to be. Answers where to reach it; null: nowhere. */
-    @Nullable QueuePort queueDeclared(QueueRecord queue);
+    @Nullable
+    QueuePort queueDeclared(QueueRecord queue);
 
     /** A queue has a new leader or other replicas. Its port stays the same. */
     void queuePlaced(QueueRecord queue);
@@ -17,8 +18,11 @@ public interface CatalogObserver {
     /** A queue has other rules than before. */
     void queueSettingsChanged(QueueRecord queue);
 
-    /** A queue has a new epoch, or a {@link Drain} that it waited for has ended. */
+    /** A queue has a new epoch, or the oldest change that it waited for has {@linkplain Drain drained}. */
     default void queueDrainsChanged(QueueRecord queue) {}
+
+    /** A queue has a new epoch, in which it only loses keys. */
+    default void queueLostKeys(QueueRecord queue) {}
 
     /** A virtual host was deleted, so its connections must close. */
     void vhostDeleted(String vhost);

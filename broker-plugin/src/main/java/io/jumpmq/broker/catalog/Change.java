@@ -191,6 +191,35 @@ public sealed interface Change {
         }
     }
 
+    /**
+     * Stands for a {@link DrainBegun} and a {@link QueueEpochRaised} of each of several queues that only lose keys, and
+     * all to the same queues.
+     */
+    record DrainsBegun(
+            String vhost, String exchange, long ringEpoch, long epoch, List<String> losing, List<Long> gaining)
+            implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.drainsBegun(this);
+        }
+    }
+
+    /** Stands for a {@link DrainEnded} of each of a queue's drains up to an epoch. */
+    record DrainsEnded(String vhost, long queueId, long epoch) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.drainsEnded(this);
+        }
+    }
+
+    /** An ordered ring gives up a wait. It precedes the end of that {@link Drain}. */
+    record OrderLost(String vhost, String exchange, LostOrder lost) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.orderLost(this);
+        }
+    }
+
     /** A queue has a new {@linkplain QueueRecord#epoch epoch}. It follows the drains of that epoch. */
     record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
         @Override
@@ -555,6 +584,12 @@ public sealed interface Change {
         R drainBegun(DrainBegun change);
 
         R drainEnded(DrainEnded change);
+
+        R drainsBegun(DrainsBegun change);
+
+        R drainsEnded(DrainsEnded change);
+
+        R orderLost(OrderLost change);
 
         R queueEpochRaised(QueueEpochRaised change);
 

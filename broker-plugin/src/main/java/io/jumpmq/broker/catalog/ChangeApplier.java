@@ -39,6 +39,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean exchangeDeleted(Change.ExchangeDeleted deleted) {
         vhost(deleted.vhost(), deleted).exchanges.remove(deleted.name());
+        vhost(deleted.vhost(), deleted).drains().exchangeDeleted(deleted.name());
         return true;
     }
 
@@ -105,12 +106,49 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
 
     @Override
     public Boolean drainEnded(Change.DrainEnded ended) {
-        Drains drains = vhost(ended.vhost(), ended).drains();
-        for (long id : drains.end(ended.queueId(), ended.epoch())) {
+        end(vhost(ended.vhost(), ended).drains(), ended.queueId(), ended.epoch(), ended.epoch());
+        return false;
+    }
+
+    @Override
+    public Boolean drainsBegun(Change.DrainsBegun begun) {
+        VirtualHost vhost = vhost(begun.vhost(), begun);
+        for (String name : begun.losing()) {
+            QueueRecord queue = vhost.requireQueue(name);
+            vhost.drains()
+                    .begin(new Drain(
+                            begun.exchange(), begun.ringEpoch(), begun.epoch(), queue.id(), name, begun.gaining()));
+            vhost.drains().raise(queue, begun.epoch());
+            observer.queueLostKeys(queue);
+        }
+        return true;
+    }
+
+    @Override
+    public Boolean drainsEnded(Change.DrainsEnded ended) {
+        end(vhost(ended.vhost(), ended).drains(), ended.queueId(), 0, ended.epoch());
+        return false;
+    }
+
+    private void end(Drains drains, long queueId, long firstEpoch, long lastEpoch) {
+        for (long id : drains.end(queueId, firstEpoch, lastEpoch)) {
             QueueRecord gaining = drains.queue(id);
             if (gaining != null) {
                 observer.queueDrainsChanged(gaining);
             }
+        }
+    }
+
+    /** A wait may outlast its ring. */
+    @Override
+    public Boolean orderLost(Change.OrderLost change) {
+        VirtualHost vhost = vhost(change.vhost(), change);
+        LostOrder lost = change.lost();
+        if (lost.cause() != LostOrder.Cause.RELEASED) {
+            vhost.drains().timingOut(lost.queueId(), change.exchange(), lost.ringEpoch());
+        }
+        if (vhost.exchange(change.exchange()) != null) {
+            vhost.drains().record(change.exchange(), lost);
         }
         return false;
     }

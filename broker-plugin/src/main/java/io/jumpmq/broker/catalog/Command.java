@@ -148,11 +148,24 @@ public sealed interface Command {
         }
     }
 
-    /** Ends a queue's {@linkplain Drain drains} up to an epoch, because they have finished or timed out. */
+    /** Ends a queue's {@linkplain Drain drains} up to an epoch, because they have finished. */
     record EndDrains(String vhost, long queueId, long epoch) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.endDrains(this);
+        }
+    }
+
+    /**
+     * As {@link EndDrains}, for drains that have timed out.
+     *
+     * @param endsChain whether the drains that are chained to them end too
+     */
+    record TimeOutDrains(String vhost, long queueId, long epoch, boolean isUnreachable, boolean endsChain)
+            implements InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.timeOutDrains(this);
         }
     }
 
@@ -565,6 +578,8 @@ public sealed interface Command {
         R deleteQueue(DeleteQueue command);
 
         R endDrains(EndDrains command);
+
+        R timeOutDrains(TimeOutDrains command);
 
         R releaseRing(ReleaseRing command);
 

@@ -53,7 +53,7 @@ public final class Rings {
 
     private record ExchangeName(String vhost, String name) {}
 
-    /** These changes, with a note for its history in front of the first one of each ring. */
+    /** These changes, with a note for its history in front of the first one of each ring, and the time in each loss of order. */
     public static List<Change> noted(List<Change> changes, Catalog catalog, long atMillis, String user) {
         List<Change> all = new ArrayList<>();
         Set<ExchangeName> declared = new HashSet<>();
@@ -67,7 +67,13 @@ public final class Rings {
             if (ring != null && (declared.contains(ring) || isRing(catalog, ring)) && noted.add(ring)) {
                 all.add(new Change.RingNoted(ring.vhost, ring.name, atMillis, user, AS_IT_IS));
             }
-            all.add(change);
+            all.add(
+                    change instanceof Change.OrderLost order
+                            ? new Change.OrderLost(
+                                    order.vhost(),
+                                    order.exchange(),
+                                    order.lost().at(atMillis))
+                            : change);
         }
         return all;
     }

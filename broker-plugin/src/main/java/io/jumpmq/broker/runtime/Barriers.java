@@ -25,7 +25,17 @@ final class Barriers {
         return barrier == null ? Backlog.NO_GATE : barrier.getValue();
     }
 
+    /** The last epoch that begins at or before a position; 0 if there is none. */
+    long lastEpochUpTo(long position) {
+        return positions.entrySet().stream()
+                .takeWhile(barrier -> barrier.getValue() <= position)
+                .mapToLong(Map.Entry::getKey)
+                .reduce(0, Math::max);
+    }
+
     void add(long epoch, long position) {
+        assert epoch > lastEpoch && positions.values().stream().allMatch(earlier -> earlier <= position)
+                : "the barrier of epoch " + epoch + " at " + position + " does not follow " + positions;
         positions.put(epoch, position);
         lastEpoch = epoch;
     }

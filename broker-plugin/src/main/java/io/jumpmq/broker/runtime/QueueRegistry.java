@@ -31,6 +31,8 @@ public final class QueueRegistry {
     private final QueueContext context;
     private final QueuePlacement placement;
     private final List<WriteBehind> writeBehinds;
+    private final DrainRounds rounds;
+    private final DrainProbes probes;
 
     /** The queues that run here, by their ids. */
     private final Map<Long, LocalQueue> local = new ConcurrentHashMap<>();
@@ -57,6 +59,8 @@ public final class QueueRegistry {
                 .map(loop -> new WriteBehind(loop, memory.limitBytes() / loops.size()))
                 .toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
+        this.rounds = new DrainRounds(context);
+        this.probes = new DrainProbes(context, loops.get(0));
         placement.attach(context);
     }
 
@@ -76,12 +80,23 @@ public final class QueueRegistry {
         newestQueue = Math.max(newestQueue, queue.site().id());
     }
 
-    /** A queue has a new epoch, or one drain less to wait for. */
+    /** A queue has a new epoch, or one change less to wait for. */
     public void drainsChanged(QueueRecord queue) {
         LocalQueue leader = local.get(queue.site().id());
         if (leader != null) {
             leader.drainsChanged(context.commands().loop());
         }
+    }
+
+    /** A queue has a new epoch, in which it only loses keys. */
+    public void lostKeys(QueueRecord queue) {
+        if (runs(queue)) {
+            rounds.add(queue);
+        }
+    }
+
+    DrainProbes probes() {
+        return probes;
     }
 
     /** A queue is gone. */

@@ -71,15 +71,21 @@ final class RingGate {
     /** Follows the catalog. */
     void follow() {
         long known = queue.epoch();
-        if (queue.isDeleted() || Math.max(known, barriers.lastEpoch()) == 0) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        if (vhost == null || queue.isDeleted() || Math.max(known, barriers.lastEpoch()) == 0) {
             return;
         } else if (known > barriers.lastEpoch()) {
             addBarrier(known);
         }
         moveGate();
+        long awaited = vhost.drains().firstAwaitedBy(queue.id());
+        assert gate.position() <= barriers.positionOf(awaited) : "the gate has passed the awaited epoch " + awaited;
+        if (awaited != Long.MAX_VALUE) {
+            context.queues().probes().watch(loop, queue);
+        }
         DrainWatch started = watch;
         if (started == null) {
-            started = new DrainWatch(context, queue, loop, mailbox, core, safety, barriers, drains());
+            started = new DrainWatch(context, vhost, queue, loop, mailbox, core, safety, barriers);
             watch = started;
         }
         started.restart();
@@ -87,8 +93,8 @@ final class RingGate {
 
     private void addBarrier(long epoch) {
         long firstClosed = firstClosedEpoch();
-        barriers.removeBefore(
-                drains().ofQueue(queue.id()).stream().mapToLong(Drain::epoch).reduce(firstClosed, Math::min));
+        Drain first = drains().firstOf(queue.id());
+        barriers.removeBefore(first == null ? firstClosed : Math.min(firstClosed, first.epoch()));
         barriers.add(epoch, core.nextPosition());
         core.states().save(StateSlot.BARRIERS, barriers.encode());
     }

@@ -41,6 +41,14 @@ public final class QueueEventLog {
                     drain.queue(),
                     drain.isUnreachable() ? "was unreachable" : "settled no older message",
                     drain.timeoutMillis());
+        } else if (event instanceof QueueEvent.ChainTimedOut chain) {
+            SERVER.warn(
+                    "{}: ordered exchange '{}' ended a chain of waits, because queue '{}' {} after an earlier wait had"
+                            + " timed out (x-ordered-timeout); the keys that moved may be processed out of order",
+                    queue,
+                    chain.exchange(),
+                    chain.queue(),
+                    chain.isUnreachable() ? "was unreachable" : "settled no older message");
         } else if (event instanceof QueueEvent.GateFull) {
             SERVER.warn(
                     "{} has reached its length limit while it waits for a change of an ordered ring. It drops no held"

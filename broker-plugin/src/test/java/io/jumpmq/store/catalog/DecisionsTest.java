@@ -667,7 +667,14 @@ class DecisionsTest {
         }
 
         private Command ofDrains() {
-            return switch (random.nextInt(3)) {
+            return switch (random.nextInt(4)) {
+                case 2 ->
+                    new Command.TimeOutDrains(
+                            vhost(),
+                            random.nextInt(20),
+                            random.nextInt(20),
+                            random.nextBoolean(),
+                            random.nextBoolean());
                 case 0 -> new Command.EndDrains(vhost(), random.nextInt(20), random.nextInt(20));
                 case 1 -> new Command.ReleaseRing(vhost(), exchange());
                 default -> new Command.RaiseQueueEpoch(vhost(), queue(), random.nextInt(20), random.nextInt(20));

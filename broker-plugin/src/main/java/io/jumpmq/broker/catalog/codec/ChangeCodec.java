@@ -121,6 +121,9 @@ public final class ChangeCodec {
             .add(70, Change.DrainBegun.class)
             .add(71, Change.DrainEnded.class)
             .add(72, Change.QueueEpochRaised.class)
+            .add(73, Change.DrainsBegun.class)
+            .add(74, Change.DrainsEnded.class)
+            .add(75, Change.OrderLost.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

@@ -76,7 +76,8 @@ public final class CommandCodec {
             .add(60, Command.SetVhostProtection.class)
             .add(70, Command.EndDrains.class)
             .add(71, Command.ReleaseRing.class)
-            .add(72, Command.RaiseQueueEpoch.class);
+            .add(72, Command.RaiseQueueEpoch.class)
+            .add(73, Command.TimeOutDrains.class);
 
     private CommandCodec() {}
 

@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog.codec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.replica.QueueMove;
@@ -70,6 +71,7 @@ final class FieldCodecs {
         put(ReplyCode.class, TEXT.map(ReplyCode::valueOf, ReplyCode::name));
         put(QueueMove.Step.class, TEXT.map(QueueMove.Step::valueOf, QueueMove.Step::name));
         put(ReplicaRequest.Kind.class, TEXT.map(ReplicaRequest.Kind::valueOf, ReplicaRequest.Kind::name));
+        put(LostOrder.Cause.class, TEXT.map(LostOrder.Cause::valueOf, LostOrder.Cause::name));
         put(Policy.Target.class, TEXT.map(Policy.Target::valueOf, Policy.Target::name));
         put(Policy.class, RecordCodec.of(StoredPolicy.class).map(StoredPolicy::policy, StoredPolicy::of));
         put(

@@ -114,12 +114,17 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> endDrains(Command.EndDrains command) {
-        return DrainDecisions.end(vhost(command), command);
+        return DrainEndings.finish(vhost(command), command, catalog.cluster());
+    }
+
+    @Override
+    public List<Change> timeOutDrains(Command.TimeOutDrains command) {
+        return DrainEndings.timeOut(vhost(command), command);
     }
 
     @Override
     public List<Change> releaseRing(Command.ReleaseRing command) {
-        return DrainDecisions.release(vhost(command), command.exchange());
+        return DrainEndings.release(vhost(command), command.exchange(), catalog.cluster());
     }
 
     @Override

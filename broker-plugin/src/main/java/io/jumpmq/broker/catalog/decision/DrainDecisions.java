@@ -9,7 +9,6 @@ import io.jumpmq.broker.catalog.Drains;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingDraft;
-import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.ring.Movement;
@@ -18,6 +17,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +41,10 @@ final class DrainDecisions {
     private final Map<String, RingDraft> rings = new TreeMap<>();
     private final Set<Long> deleted = new HashSet<>();
     private final Set<Change> ended = new HashSet<>();
+
+    /** By queue id, the epoch up to which all of its drains end. */
+    private final Map<Long, Long> endedUpTo = new HashMap<>();
+
     private final List<Drain> begun = new ArrayList<>();
     private final Map<QueueRecord, Long> epochs = new LinkedHashMap<>();
 
@@ -66,28 +70,17 @@ final class DrainDecisions {
                 in.apply(queue.vhost()).delete(queue.name());
             } else if (change instanceof Change.DrainEnded drain) {
                 in.apply(drain.vhost()).ended.add(drain);
+            } else if (change instanceof Change.DrainsEnded all) {
+                in.apply(all.vhost()).endedUpTo.put(all.queueId(), all.epoch());
             } else if (change instanceof Change.VhostDeleted vhost) {
                 byVhost.remove(vhost.name());
             }
         }
         boolean isRemoval = changes.stream().allMatch(Change.Shrinking.class::isInstance);
+        boolean mayGroup = catalog.cluster().allKnow(ClusterRecord.BOUNDED_WAITS);
         List<Change> all = new ArrayList<>(changes);
-        byVhost.values().forEach(decisions -> decisions.addTo(all, isRemoval));
+        byVhost.values().forEach(decisions -> decisions.addTo(all, isRemoval, mayGroup));
         return all;
-    }
-
-    static List<Change> end(VirtualHost vhost, Command.EndDrains command) {
-        return vhost.drains().ofQueue(command.queueId()).stream()
-                .filter(drain -> drain.epoch() <= command.epoch())
-                .map(drain -> end(vhost, drain))
-                .toList();
-    }
-
-    static List<Change> release(VirtualHost vhost, String exchange) {
-        Rings.require(vhost, exchange);
-        return vhost.drains().of(exchange).stream()
-                .map(drain -> end(vhost, drain))
-                .toList();
     }
 
     static List<Change> raise(VirtualHost vhost, Command.RaiseQueueEpoch command) {
@@ -96,10 +89,6 @@ final class DrainDecisions {
         return isBehind
                 ? List.of(new Change.QueueEpochRaised(vhost.name(), command.name(), command.id(), command.epoch()))
                 : List.of();
-    }
-
-    private static Change end(VirtualHost vhost, Drain drain) {
-        return new Change.DrainEnded(vhost.name(), drain.queueId(), drain.epoch());
     }
 
     private void draft(Change.OfRing change) {
@@ -114,7 +103,7 @@ final class DrainDecisions {
         deleted.add(vhost.requireQueue(queue).id());
     }
 
-    private void addTo(List<Change> changes, boolean isRemoval) {
+    private void addTo(List<Change> changes, boolean isRemoval, boolean mayGroup) {
         long epoch = rings.isEmpty() ? 0 : drains.lastEpoch();
         for (Map.Entry<String, RingDraft> ring : rings.entrySet()) {
             begin(ring.getKey(), ring.getValue().change(), ++epoch);
@@ -122,10 +111,39 @@ final class DrainDecisions {
         if (!isRemoval) {
             begun.forEach(this::requireWithinLimit);
         }
-        begun.forEach(drain -> changes.add(new Change.DrainBegun(vhost.name(), drain)));
+        if (mayGroup && rings.size() == 1) {
+            addGrouped(changes);
+        } else {
+            begun.forEach(drain -> changes.add(new Change.DrainBegun(vhost.name(), drain)));
+        }
         epochs.forEach((queue, raised) ->
                 changes.add(new Change.QueueEpochRaised(vhost.name(), queue.name(), queue.id(), raised)));
         endThoseOfDeletedQueues(changes);
+    }
+
+    /**
+     * A bind takes keys from every queue of its ring, and one change stands for all of these drains. A queue that also gains
+     * keys is left out, because it must get its epoch only after all drains of that epoch.
+     */
+    private void addGrouped(List<Change> changes) {
+        Set<Long> gaining = new HashSet<>();
+        begun.forEach(drain -> gaining.addAll(drain.gaining()));
+        Map<List<Long>, List<Drain>> groups = new LinkedHashMap<>();
+        for (Drain drain : begun) {
+            if (gaining.contains(drain.queueId()) || !remains(drain.queueId(), drain.queue())) {
+                changes.add(new Change.DrainBegun(vhost.name(), drain));
+            } else {
+                groups.computeIfAbsent(drain.gaining(), unused -> new ArrayList<>())
+                        .add(drain);
+                epochs.remove(vhost.requireQueue(drain.queue()));
+            }
+        }
+        groups.forEach((waiting, group) -> {
+            Drain first = group.get(0);
+            List<String> losing = group.stream().map(Drain::queue).toList();
+            changes.add(new Change.DrainsBegun(
+                    vhost.name(), first.exchange(), first.ringEpoch(), first.epoch(), losing, waiting));
+        });
     }
 
     private void begin(String exchange, RingChange<RingMember> change, long epoch) {
@@ -191,10 +209,16 @@ final class DrainDecisions {
         for (Drain drain :
                 Stream.concat(earlier, added).sorted(Drains.OLDEST_FIRST).toList()) {
             boolean isChained = drains.awaitedBy(drain.queueId()).stream()
-                    .anyMatch(awaited -> awaited.epoch() < drain.epoch() && !ended.contains(end(vhost, awaited)));
-            if (!isChained && ended.add(end(vhost, drain))) {
-                changes.add(end(vhost, drain));
+                    .anyMatch(awaited -> awaited.epoch() < drain.epoch() && !hasEnded(awaited));
+            if (!isChained && !hasEnded(drain)) {
+                ended.add(DrainEndings.end(vhost, drain));
+                changes.add(DrainEndings.end(vhost, drain));
             }
         }
+    }
+
+    private boolean hasEnded(Drain drain) {
+        return drain.epoch() <= endedUpTo.getOrDefault(drain.queueId(), 0L)
+                || ended.contains(DrainEndings.end(vhost, drain));
     }
 }

@@ -47,6 +47,9 @@ public final class OrderingRules {
         if (command.catalogVersion() < ClusterRecord.ORDERED_RINGS
                 && catalog.vhosts().stream().anyMatch(OrderingRules::usesOrdering)) {
             throw AdmissionRefusal.unsupported(command, "ordered rings");
+        } else if (command.catalogVersion() < ClusterRecord.BOUNDED_WAITS
+                && catalog.vhosts().stream().anyMatch(vhost -> vhost.drains().hasLostOrders())) {
+            throw AdmissionRefusal.unsupported(command, "records of the waits that ordered rings gave up");
         }
     }
 

@@ -183,6 +183,8 @@ public final class CatalogDifference {
             return List.of("member weights", one.id());
         } else if (change instanceof Change.DrainBegun one) {
             return List.of("drain", one);
+        } else if (change instanceof Change.OrderLost one) {
+            return List.of("lost order", one);
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());
         } else if (change instanceof Change.PermissionSet one) {

@@ -99,6 +99,13 @@ public final class Gate {
         }
     }
 
+    /** For assertions: whether a ready message in memory has a lower position. It looks at each, and trusts no index. */
+    public boolean hasReadyBefore(long end) {
+        boolean[] isFound = {false};
+        ready.forEachHeld(entry -> isFound[0] |= entry.position() < end);
+        return isFound[0];
+    }
+
     // Length limits.
 
     /** A published message is about to enter the backlog. */

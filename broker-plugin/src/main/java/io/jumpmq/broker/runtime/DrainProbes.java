@@ -1,0 +1,107 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.QueueReply;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Times out the {@linkplain Drain drains} of unreachable queues. While a queue of this node waits, the node probes all
+ * draining queues of that virtual host, because a wait may be chained to any of them, through queues that are down or deleted.
+ * On one event loop.
+ */
+final class DrainProbes {
+    private static final long POLL_MILLIS = 100;
+    private static final long MAX_PROBE_MILLIS = 1_000;
+    private static final long NEVER = Long.MAX_VALUE;
+
+    /** Its times are those of {@link DrainTimeouts#clock}. */
+    private static final class Probe {
+        long nextAt;
+
+        /** When the oldest request was sent that no answer has followed. */
+        long silentSince = NEVER;
+    }
+
+    private final QueueContext context;
+    private final Loop loop;
+    private final DrainTimeouts timeouts;
+
+    /** A poll is scheduled exactly while this is not empty. */
+    private final Set<QueueRecord> waiting = new LinkedHashSet<>();
+
+    private Map<QueueRecord, Probe> probes = new HashMap<>();
+
+    DrainProbes(QueueContext context, Loop loop) {
+        this.context = context;
+        this.loop = loop;
+        this.timeouts = new DrainTimeouts(context, loop);
+    }
+
+    /** A queue that this node leads waits for a drain. From any loop. */
+    void watch(Loop from, QueueRecord queue) {
+        from.send(loop, this::add, queue);
+    }
+
+    private void add(QueueRecord queue) {
+        if (waiting.isEmpty()) {
+            timeouts.advance(false);
+            loop.schedule(this::poll, POLL_MILLIS);
+        }
+        waiting.add(queue);
+    }
+
+    private void poll() {
+        timeouts.advance(true);
+        Set<VirtualHost> vhosts = new LinkedHashSet<>();
+        waiting.removeIf(queue -> {
+            VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+            if (vhost == null
+                    || queue.isDeleted()
+                    || !context.queues().runs(queue)
+                    || vhost.drains().awaitedBy(queue.id()).isEmpty()) {
+                return true;
+            }
+            vhosts.add(vhost);
+            return false;
+        });
+        Map<QueueRecord, Probe> earlier = probes;
+        probes = new HashMap<>();
+        for (VirtualHost vhost : vhosts) {
+            for (long id : new TreeSet<>(vhost.drains().losingQueues())) {
+                QueueRecord losing = vhost.drains().queue(id);
+                Drain first = vhost.drains().firstOf(id);
+                if (losing != null && first != null && DrainTimeouts.timeoutMillis(vhost, first) > 0) {
+                    Probe probe = earlier.computeIfAbsent(losing, unused -> new Probe());
+                    probes.put(losing, probe);
+                    check(vhost, losing, first, probe);
+                }
+            }
+        }
+        if (!waiting.isEmpty()) {
+            loop.schedule(this::poll, POLL_MILLIS);
+        }
+    }
+
+    private void check(VirtualHost vhost, QueueRecord losing, Drain first, Probe probe) {
+        long clock = timeouts.clock();
+        if (probe.silentSince != NEVER) {
+            timeouts.check(vhost, losing, first, DrainTimeouts.Obstacle.UNREACHABLE, probe.silentSince);
+        }
+        if (clock >= probe.nextAt) {
+            probe.nextAt = clock + Math.min(1 + DrainTimeouts.timeoutMillis(vhost, first) / 4, MAX_PROBE_MILLIS);
+            probe.silentSince = Math.min(probe.silentSince, clock);
+            losing.port().statNow(loop, reply -> {
+                if (reply instanceof QueueReply.Answered) {
+                    probe.silentSince = NEVER;
+                }
+            });
+        }
+    }
+}

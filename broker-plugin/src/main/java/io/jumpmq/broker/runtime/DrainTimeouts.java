@@ -1,0 +1,113 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The clock and the catalog commands of one watcher of {@linkplain Drain drains}. On that watcher's loop.
+ *
+ * <p>Timeouts in a chain of drains do not add up. The first ends only the drains of its own queue, so that the healthy
+ * queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first message, and a
+ * second timeout ends the rest of the chain.
+ */
+final class DrainTimeouts {
+    /** A longer time between two polls is a pause of this node, and counts towards no timeout. */
+    private static final long PAUSE_MILLIS = 1_000;
+
+    /** What a watcher knows of a queue that does not finish its drains. */
+    enum Obstacle {
+        UNREACHABLE,
+        STALLED,
+        /** It has settled nothing since its own gate opened. */
+        NOT_STARTED
+    }
+
+    private final QueueContext context;
+    private final Loop loop;
+    private final Set<Command> proposed = new HashSet<>();
+    private long clock;
+    private long polledMillis;
+
+    DrainTimeouts(QueueContext context, Loop loop) {
+        this.context = context;
+        this.loop = loop;
+    }
+
+    /** The milliseconds for which the watcher has polled while the catalog was within reach. */
+    long clock() {
+        return clock;
+    }
+
+    /** Begins a poll. The time since the last one counts only if the watcher has been polling. */
+    void advance(boolean wasPolling) {
+        boolean counts = wasPolling && !context.commands().isCutOff();
+        clock += counts ? Math.min(loop.nowMillis() - polledMillis, PAUSE_MILLIS) : 0;
+        polledMillis = loop.nowMillis();
+    }
+
+    /** A drain outlasts its ring's deletion, and the policy that made the ring ordered. 0: it never times out. */
+    static long timeoutMillis(VirtualHost vhost, Drain drain) {
+        ExchangeRecord ring = vhost.exchange(drain.exchange());
+        RingOrdering ordering = ring == null ? null : ring.ordering();
+        return (ordering == null ? RingOrdering.DEFAULT : ordering).timeoutMillis();
+    }
+
+    /** Ends a queue's oldest drain if it is overdue, and with it the following ones of the same ring that are not chained. */
+    void check(VirtualHost vhost, QueueRecord losing, Drain first, Obstacle obstacle, long since) {
+        long timeout = timeoutMillis(vhost, first);
+        boolean endsChain = vhost.drains().followsTimeout(first);
+        long allowed = endsChain && obstacle == Obstacle.NOT_STARTED ? timeout / 4 : timeout;
+        if (timeout == 0 || clock - since < allowed || vhost.drains().isChained(first)) {
+            return;
+        }
+        long known = losing.epoch();
+        long last = vhost.drains().ofQueue(losing.id()).stream()
+                .takeWhile(drain -> drain.epoch() <= known
+                        && drain.exchange().equals(first.exchange())
+                        && !vhost.drains().isChained(drain))
+                .mapToLong(Drain::epoch)
+                .reduce(first.epoch(), Math::max);
+        boolean isUnreachable = obstacle == Obstacle.UNREACHABLE;
+        Command command = context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)
+                ? new Command.TimeOutDrains(vhost.name(), losing.id(), last, isUnreachable, endsChain)
+                : new Command.EndDrains(vhost.name(), losing.id(), last);
+        propose(command, changes -> {
+            QueueEvent event = endsChain
+                    ? new QueueEvent.ChainTimedOut(first.exchange(), first.queue(), isUnreachable)
+                    : new QueueEvent.DrainTimedOut(first.exchange(), first.queue(), timeout, isUnreachable);
+            context.queues().report(losing, event);
+            ExchangeRecord ring = vhost.exchange(first.exchange());
+            if (ring != null && ring.router() instanceof ConsistentHashRouter router) {
+                router.timeouts()
+                        .add(changes.stream()
+                                .filter(Change.DrainEnded.class::isInstance)
+                                .count());
+            }
+        });
+    }
+
+    /** Proposes a command unless it is in flight. A later poll repeats one that fails. */
+    void propose(Command command, Consumer<List<Change>> ifEffective) {
+        if (proposed.add(command)) {
+            context.commands().submit(loop, command, "", false, outcome -> {
+                proposed.remove(command);
+                if (!outcome.changes().isEmpty()) {
+                    ifEffective.accept(outcome.changes());
+                }
+            });
+        }
+    }
+}
