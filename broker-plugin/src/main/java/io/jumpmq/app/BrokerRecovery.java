@@ -99,7 +99,11 @@ final class BrokerRecovery {
             }
         };
         MemoryBudget memory = new MemoryBudget(
-                settings.messageMemoryBytes, settings.connectionMemoryBytes, settings.threads, pageOut);
+                settings.messageMemoryBytes,
+                settings.connectionMemoryBytes,
+                MessageSizes.bufferBytes(settings.connections.maxMessageBytes(), settings.connectionMemoryBytes),
+                settings.threads,
+                pageOut);
         Membership cluster;
         try {
             cluster = cluster(settings, loops, clock, store);

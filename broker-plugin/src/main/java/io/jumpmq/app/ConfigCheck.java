@@ -46,6 +46,7 @@ final class ConfigCheck {
         passes(() -> LoginSettings.backends(settings));
         passes(this::checkCluster);
         ServerCommand.messageMemory(settings);
+        MessageSizes.warnIfLowered(settings);
         requireWritable(Options.DATA_DIRECTORY.key(), Path.of(settings.get(Options.DATA_DIRECTORY)), true);
         new LogSettings(settings).file().ifPresent(file -> requireWritable(Options.LOG_FILE.key(), file, false));
         passes(this::checkPluginsAndDefinitions);

@@ -110,6 +110,7 @@ final class ServerCommand implements Callable<Integer> {
             paths = httpPaths(settings);
             RecentLog recent = new LogSettings(settings).apply();
             ContainerLimit.warnIfMissed();
+            MessageSizes.warnIfLowered(settings);
             broker = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM))
                     .recentLog(recent::lines)
                     .localLogin(LocalLoginFiles.of(System.getenv()))

@@ -282,8 +282,12 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     /** The largest message that can be taken: as configured, unless the memory is too small for it. */
+    public final MessageSizeLimit sizeLimit() {
+        return new MessageSizeLimit(context.settings().maxMessageBytes(), memory.maxBytes());
+    }
+
     public final long largestMessage() {
-        return Math.min(context.settings().maxMessageBytes(), memory.maxBytes());
+        return sizeLimit().bytes();
     }
 
     /** To be called when what the connection holds may have changed; too much of it ends the connection. */

@@ -34,9 +34,10 @@ class LauncherOptionsTest {
     }
 
     private List<String> javaArguments(String command, String variable, String options) throws Exception {
-        ProcessBuilder builder = new ProcessBuilder(folder.resolve("jumpmq").toString(), command)
+        ProcessBuilder builder = new ProcessBuilder(folder.resolve("jumpmq").toString())
                 .directory(folder.toFile())
                 .redirectErrorStream(true);
+        builder.command().addAll(List.of(command.split(" ")));
         builder.environment().keySet().retainAll(List.of("PATH"));
         builder.environment().put("JAVA_HOME", folder.toString());
         builder.environment().put(variable, options);
@@ -45,8 +46,13 @@ class LauncherOptionsTest {
                 .lines()
                 .toList();
         assertThat(process.waitFor()).as("%s", arguments).isZero();
-        assertThat(arguments).endsWith(command);
+        assertThat(arguments).endsWith(command.split(" "));
         return arguments;
+    }
+
+    @Test
+    void aConfigurationIsCheckedWithTheServersHeap() throws Exception {
+        assertThat(javaArguments("config check", "JUMPMQ_JAVA_OPTS", "")).contains("-XX:MaxRAMPercentage=50");
     }
 
     @ParameterizedTest

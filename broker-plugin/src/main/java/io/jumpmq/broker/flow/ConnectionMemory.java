@@ -60,9 +60,9 @@ public final class ConnectionMemory {
         return 3 * limitBytes;
     }
 
-    /** The limit for one connection's input. */
+    /** The limit for one connection's input: five eighths of the base limit, or more if the largest message needs it. */
     public long maxBytes() {
-        return limitBytes - limitBytes / 8 * 3;
+        return Math.max(limitBytes - limitBytes / 8 * 3, all.messageBytes());
     }
 
     /** The reported usage of all connections. Any thread. */

@@ -37,6 +37,7 @@ public final class MemoryBudget {
     private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
     private final long reserveBytes;
+    private final long messageBytes;
     private final int loops;
     private final Runnable onSpent;
     private final Signal alarmChanges = new Signal();
@@ -57,15 +58,22 @@ public final class MemoryBudget {
         this(limitBytes, connectionBytes, 1, onSpent);
     }
 
+    /** A budget whose connections need no more than their share for one message. */
+    public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
+        this(limitBytes, connectionBytes, 0, loops, onSpent);
+    }
+
     /**
      * A budget of so many bytes; none at all has all publishers wait.
      *
      * @param connectionBytes how much of it connections may hold
+     * @param messageBytes what one connection may hold at least, so that the largest message fits
      * @param onSpent called by whichever thread has gone beyond it
      */
-    public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
+    public MemoryBudget(long limitBytes, long connectionBytes, long messageBytes, int loops, Runnable onSpent) {
         requireNotNegative(limitBytes);
         this.reserveBytes = Math.min(connectionBytes, Long.MAX_VALUE / 8) / 2 * 3;
+        this.messageBytes = messageBytes;
         this.loops = loops;
         this.limitBytes = limitBytes;
         this.spent = limitBytes == 0;
@@ -78,6 +86,11 @@ public final class MemoryBudget {
     /** What connections hold of it. */
     public ConnectionMemory connections() {
         return connections;
+    }
+
+    /** What one connection may hold at least. */
+    long messageBytes() {
+        return messageBytes;
     }
 
     private static void requireNotNegative(long bytes) {

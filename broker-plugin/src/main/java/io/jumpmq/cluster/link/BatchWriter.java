@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -143,7 +144,9 @@ public class BatchWriter {
 
     static int checksum(ByteBuf buffer, int start, int length) {
         CRC32C crc = new CRC32C();
-        crc.update(buffer.nioBuffer(start, length));
+        for (ByteBuffer part : buffer.nioBuffers(start, length)) {
+            crc.update(part);
+        }
         return (int) crc.getValue();
     }
 

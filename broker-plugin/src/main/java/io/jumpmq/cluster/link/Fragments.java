@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.link;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,9 @@ public final class Fragments {
     public static final int HEADER_BYTES = 1;
 
     private final int maxBytes;
-    private ByteBuf partial = Unpooled.EMPTY_BUFFER;
+
+    /** Copies of the fragments so far. One growing array would copy a large message again and again. */
+    private @Nullable CompositeByteBuf partial;
 
     /** A receiver that rejects messages above {@code maxBytes}. */
     public Fragments(int maxBytes) {
@@ -49,12 +52,16 @@ public final class Fragments {
     /** The message that this fragment completes, valid as long as the fragment; null if more fragments follow. */
     public @Nullable ByteBuf receive(ByteBuf fragment) {
         boolean isLast = fragment.readBoolean();
-        Wire.require(fragment.readableBytes() <= maxBytes - partial.readableBytes(), "message too large");
-        if (isLast && !partial.isReadable()) {
+        int receivedBytes = partial == null ? 0 : partial.readableBytes();
+        Wire.require(fragment.readableBytes() <= maxBytes - receivedBytes, "message too large");
+        if (isLast && partial == null) {
             return fragment;
         }
-        ByteBuf message = (partial.isReadable() ? partial : Unpooled.buffer()).writeBytes(fragment);
-        partial = isLast ? Unpooled.EMPTY_BUFFER : message;
+        byte[] copy = new byte[fragment.readableBytes()];
+        fragment.readBytes(copy);
+        CompositeByteBuf message = partial == null ? Unpooled.compositeBuffer(Integer.MAX_VALUE) : partial;
+        message.addComponent(true, Unpooled.wrappedBuffer(copy));
+        partial = isLast ? null : message;
         return isLast ? message : null;
     }
 }

@@ -46,7 +46,7 @@ final class ChannelMachine {
         this.connection = connection;
         ChannelCounters ofLoop = connection.context().broker().counters().channels(loop());
         this.counters = ChannelCounters.ofChannel(ofLoop);
-        this.content = new ContentAssembly(connection.largestBody(), connection.memory());
+        this.content = new ContentAssembly(connection.sizeLimit(), connection.memory());
         this.replies = new DirectReplies(connection.context().broker().replies());
         this.topology = new ChannelTopology(this, connection);
         ContentWriter writer = new ContentWriter(number, connection);

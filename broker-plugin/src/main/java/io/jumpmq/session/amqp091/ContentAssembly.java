@@ -4,6 +4,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.session.HeldMemory;
+import io.jumpmq.session.MessageSizeLimit;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
@@ -28,7 +29,7 @@ final class ContentAssembly {
     /** Once this fraction of a body has arrived, all of it is allocated, so that it is not copied again to grow. */
     private static final int TRUSTED_PART = 16;
 
-    private final long maxBodyBytes;
+    private final MessageSizeLimit sizeLimit;
     private final HeldMemory memory;
     private Expects expects = Expects.METHOD;
     private MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.NONE);
@@ -37,8 +38,8 @@ final class ContentAssembly {
     private int received;
     private int heldBytes;
 
-    ContentAssembly(long maxBodyBytes, HeldMemory memory) {
-        this.maxBodyBytes = maxBodyBytes;
+    ContentAssembly(MessageSizeLimit sizeLimit, HeldMemory memory) {
+        this.sizeLimit = sizeLimit;
         this.memory = memory;
     }
 
@@ -90,12 +91,9 @@ final class ContentAssembly {
             throw unexpected("expected content header for class 60, got one for class " + contentClass + " instead");
         }
         long size = in.getLong(index + 4);
-        if (size < 0 || size > maxBodyBytes) {
+        if (size < 0 || size > sizeLimit.bytes()) {
             expects = Expects.METHOD;
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "message size " + Long.toUnsignedString(size) + " is larger than configured max size "
-                            + maxBodyBytes);
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, sizeLimit.refusal(size, "configured max size"));
         }
         takeProperties(in, index + HEADER_FIXED, length - HEADER_FIXED);
         bodySize = (int) size;

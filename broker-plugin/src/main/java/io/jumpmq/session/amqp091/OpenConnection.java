@@ -9,6 +9,7 @@ import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.Countdown;
 import io.jumpmq.session.HeldMemory;
+import io.jumpmq.session.MessageSizeLimit;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
@@ -295,8 +296,8 @@ final class OpenConnection extends Admitted implements ConnectionState {
         });
     }
 
-    long largestBody() {
-        return machine.largestMessage();
+    MessageSizeLimit sizeLimit() {
+        return machine.sizeLimit();
     }
 
     HeldMemory memory() {

@@ -31,8 +31,7 @@ final class Assembly {
         long size = (partial == null ? 0 : partial.readableBytes()) + (long) payload.readableBytes();
         if (size > connection.largestMessage()) {
             throw new AmqpException(
-                    ReplyCode.CONTENT_TOO_LARGE,
-                    "message size " + size + " is larger than max-message-size " + connection.largestMessage());
+                    ReplyCode.CONTENT_TOO_LARGE, connection.sizeLimit().refusal(size, "max-message-size"));
         } else if (partial == null && !delivery.isPartial()) {
             return payload;
         }

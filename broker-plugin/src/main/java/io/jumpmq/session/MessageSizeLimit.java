@@ -1,0 +1,27 @@
+package io.jumpmq.session;
+
+/**
+ * The largest message that a connection accepts.
+ *
+ * @param configuredBytes {@code max_message_size}
+ * @param memoryBytes the most that the heap allows
+ */
+public record MessageSizeLimit(long configuredBytes, long memoryBytes) {
+    public long bytes() {
+        return Math.min(configuredBytes, memoryBytes);
+    }
+
+    /**
+     * The error text for a message that is too large.
+     *
+     * @param size unsigned
+     * @param name what the protocol calls the configured limit
+     */
+    public String refusal(long size, String name) {
+        String start = "message size " + Long.toUnsignedString(size) + " is larger than ";
+        return memoryBytes >= configuredBytes
+                ? start + name + " " + configuredBytes
+                : start + "max size " + memoryBytes + ", to which this node's heap lowers max_message_size "
+                        + configuredBytes + "; raise the heap (-Xmx)";
+    }
+}
