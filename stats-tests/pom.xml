@@ -19,6 +19,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>io.jumpmq</groupId>
+      <artifactId>broker-plugin</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-math3</artifactId>
       <scope>test</scope>
@@ -28,21 +33,9 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The gossip core needs only the JDK. Depending on its module would make these tests wait for all of the broker's. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
-          <execution>
-            <id>gossip</id>
-            <goals>
-              <goal>add-test-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>../broker-plugin/src/main/java/io/jumpmq/gossip</source>
-              </sources>
-            </configuration>
-          </execution>
           <execution>
             <!-- The benchmarks' tables and chart need only the JDK, so every build tests them. -->
             <id>report</id>

@@ -65,7 +65,7 @@ load() {
     case $1 in
         plain) measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 ;;
         elastic) measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 --queue-args x-elastic=true ;;
-        keys | load | free)
+        keys | load | free | auto)
             measure "$alone" "$2" -t fanout -e "$name" -u "$name" -y 12 --queue-args "x-elastic=true,x-balance=$1" ;;
         ring) measure "$alone" "$2" -t x-consistent-hash -e "$name" --queue-pattern "$name-%d" --queue-pattern-to 48 -y 48 ;;
         stalled) measure "$second" "$2" -p -e stall -u stall -y 11 ;;
@@ -85,9 +85,9 @@ rate() {
 
 # shellcheck disable=SC2016 # The expressions are awk's.
 balance() {
-    alternate keys load free
+    alternate keys load free auto
     echo "x-balance=keys: $(spread '$2' keys) µs of CPU for each message"
-    for kind in load free; do
+    for kind in load free auto; do
         echo "x-balance=$kind: $(spread '$2 / $4' "$kind" keys) times that CPU"
     done
 }

@@ -139,18 +139,29 @@ public final class Assignment {
         return edit().leave(id, nowMillis).apply();
     }
 
-    /** Gives buckets to other present members. */
-    Assignment withOverrides(Map<Integer, String> newOwners) {
+    /**
+     * Gives buckets to other members.
+     *
+     * @param newOwners by bucket, the id of a present member
+     * @throws IllegalArgumentException if a bucket does not exist, or a member is not present
+     */
+    public Assignment withOverrides(Map<Integer, String> newOwners) {
         if (newOwners.isEmpty()) {
             return this;
         }
         int[] next = Arrays.copyOf(overrides, owners.length);
         Arrays.fill(next, overrides.length, next.length, NONE);
-        newOwners.forEach((bucket, id) -> next[bucket] = Objects.requireNonNull(indexById.get(id)));
+        newOwners.forEach((bucket, id) -> {
+            Integer index = indexById.get(id);
+            if (index == null || !members.get(index).present() || bucket < 0 || bucket >= next.length) {
+                throw new IllegalArgumentException("cannot give bucket " + bucket + " to '" + id + "' in the " + this);
+            }
+            next[bucket] = index;
+        });
         return new Assignment(epoch + 1, members, ownersByKeys, homes, next);
     }
 
-    /** Undoes all moves of the {@link Balancer}. Returns this assignment if there were none. */
+    /** Undoes all overrides. Returns this assignment if there were none. */
     public Assignment withoutOverrides() {
         long next = Arrays.equals(owners, ownersByKeys) ? epoch : epoch + 1;
         return overrides.length == 0 ? this : new Assignment(next, members, ownersByKeys, homes, new int[0]);

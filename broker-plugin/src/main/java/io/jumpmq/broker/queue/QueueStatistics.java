@@ -107,18 +107,25 @@ public final class QueueStatistics {
 
     /** Null unless the queue is elastic. */
     public @Nullable ElasticFigures elasticFigures() {
-        return ready instanceof BucketBacklog buckets ? ElasticStatistics.figures(buckets) : null;
+        return ready instanceof BucketBacklog buckets ? ElasticStatistics.figures(buckets, hasStuckKeys()) : null;
     }
 
     /** Null unless the queue is elastic. On the queue's loop. */
     public @Nullable ElasticSnapshot snapshot(long nowMillis) {
-        return ready instanceof BucketBacklog buckets ? ElasticStatistics.snapshot(buckets, nowMillis) : null;
+        return ready instanceof BucketBacklog buckets
+                ? ElasticStatistics.snapshot(buckets, hasStuckKeys(), nowMillis)
+                : null;
     }
 
-    /** Updates an elastic queue's warnings about its consumers. On the queue's loop. */
+    private boolean hasStuckKeys() {
+        return retries.figures().stuckKeys() > 0;
+    }
+
+    /** Updates an elastic queue's verdict, and its warnings about consumers. On the queue's loop. */
     public void reviewConsumers(long nowMillis) {
         if (ready instanceof BucketBacklog buckets) {
             buckets.review.sample(nowMillis);
+            buckets.lag.review(unacked, nowMillis);
         }
     }
 

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  *   <li>A consumer gets nothing after a suspect until it settles that, and no message fails for another.
  * </ol>
  *
- * <p>With {@link Balance#LOAD}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member
+ * <p>With {@link Balance#LOAD} and {@link Balance#AUTO}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member
  * counts as the owner of every bucket.
  */
 final class ElasticModel {

@@ -88,7 +88,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private final RecordingTarget target = new RecordingTarget(this::deadLetter);
     private final List<QueueEntry> deadLetters = new ArrayList<>();
 
-    /** The positions of dead messages whose bodies are being loaded. */
+    /** The positions of dead messages whose bodies are being loaded, and of those that wait behind them. */
     private final Set<Long> deadWithoutBody = new HashSet<>();
 
     /** The consumers that got a message in the current call, by bucket. */
@@ -144,11 +144,15 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             if (percent(6)) {
                 operate(oneOf(List.of(KeyOperations.Action.values())), anyKey());
             }
-            if (step == STEPS / 2 && model.settings.balance() == Balance.LOAD) {
+            if (step == STEPS / 2 && movesBuckets()) {
                 surge();
             }
         }
         drain();
+    }
+
+    private boolean movesBuckets() {
+        return model.settings.balance() == Balance.LOAD || model.settings.balance() == Balance.AUTO;
     }
 
     /** Enough traffic and time for the balancer to act. */
@@ -195,6 +199,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
+        noteWaitingDeaths();
         arrive();
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
         model.delivered(consumer, delivery, now);
@@ -215,6 +220,17 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             died(entry);
         }
         deadLetters.add(entry);
+    }
+
+    /** A dead letter may wait behind one whose body is being loaded. The log does not see its death unless it has the message. */
+    private void noteWaitingDeaths() {
+        if (!deadWithoutBody.isEmpty()) {
+            for (QueueEntry entry : queue.statistics().heldEntries()) {
+                if (entry.death() != null && !deadLetters.contains(entry) && deadWithoutBody.add(entry.position())) {
+                    died(entry);
+                }
+            }
+        }
     }
 
     private void died(QueueEntry entry) {
@@ -279,10 +295,12 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         ElasticSnapshot snapshot = snapshot();
         Assignment before = assignment;
         assignment = snapshot.assignment();
-        boolean byLoad = model.settings.balance() == Balance.LOAD;
+        boolean byLoad = movesBuckets();
         model.checkMembers(before.withoutOverrides(), byLoad ? assignment.withoutOverrides() : assignment, now);
         if (byLoad && assignment.members().equals(before.members())) {
-            counts.add("moves by load", assignment.forEachMove(before, (bucket, from, to) -> {}));
+            counts.add(
+                    "moves by " + model.settings.balance().text(),
+                    assignment.forEachMove(before, (bucket, from, to) -> {}));
         }
         checkReceivers(assignment);
         require(queue.ready() == model.readyCount(), "8: wrong number of ready messages", queue.ready());
@@ -561,12 +579,13 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     /** @param newcomer the id of the member that a preview calls {@code amq.new-1} */
     private void requireOwners(Assignment expected, String newcomer, String rule) {
-        for (int bucket = 0; bucket < expected.bucketCount(); bucket++) {
-            String owner = expected.ownerOf(bucket);
-            require(
-                    Objects.equals("amq.new-1".equals(owner) ? newcomer : owner, assignment.ownerOf(bucket)),
-                    rule,
-                    bucket);
+        // With auto, any call may end a round and move buckets, and a stalled member gets none.
+        boolean isAuto = model.settings.balance() == Balance.AUTO;
+        Assignment wanted = isAuto ? expected.withoutOverrides() : expected;
+        Assignment actual = isAuto ? assignment.withoutOverrides() : assignment;
+        for (int bucket = 0; bucket < wanted.bucketCount(); bucket++) {
+            String owner = wanted.ownerOf(bucket);
+            require(Objects.equals("amq.new-1".equals(owner) ? newcomer : owner, actual.ownerOf(bucket)), rule, bucket);
         }
         counts.add(rule.startsWith("7") ? "previews" : "tables compared");
     }

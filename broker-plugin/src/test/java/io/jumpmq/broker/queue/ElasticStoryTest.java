@@ -28,6 +28,7 @@ class ElasticStoryTest {
             for (String event : List.of(
                     "hand-overs that wait",
                     "moves by load",
+                    "moves by auto",
                     "deliveries by free",
                     "due retries",
                     "deaths without a body",

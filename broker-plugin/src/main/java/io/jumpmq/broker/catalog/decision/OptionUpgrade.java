@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
@@ -23,6 +24,9 @@ public final class OptionUpgrade {
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has the options. */
     private static final int VERSION = 5;
 
+    /** The first version that has {@link Balance#AUTO}. An older node refuses it in a declaration, and cannot read it in a policy. */
+    private static final int AUTO_BALANCE = 6;
+
     private OptionUpgrade() {}
 
     /** Refuses a policy that a member could not read (406), before it enters the cluster's log. */
@@ -32,11 +36,17 @@ public final class OptionUpgrade {
                 throw unsupported("the policy key " + key);
             });
         }
+        if (command instanceof Command.SetPolicy set && isAuto(set.policy()) && !cluster.allKnow(AUTO_BALANCE)) {
+            throw unsupported("the balance auto");
+        }
     }
 
     static void requireValid(Change.QueueDeclared declared, ClusterRecord cluster) {
         if (cluster.allKnow(VERSION)) {
             QueueOption.requireValid(declared);
+            if (isAuto(declared.arguments()) && !cluster.allKnow(AUTO_BALANCE)) {
+                throw unsupported("x-balance=auto");
+            }
         } else if (limitsClassicQueue(declared.arguments())) {
             throw unsupported(QueueArguments.DELIVERY_LIMIT + " on a classic queue");
         }
@@ -53,6 +63,25 @@ public final class OptionUpgrade {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(OptionUpgrade::isUnreadable)) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
+        // While an older node is a member, it would decide otherwise.
+        if (command.catalogVersion() < AUTO_BALANCE
+                && catalog.cluster().allKnow(AUTO_BALANCE)
+                && catalog.vhosts().stream().anyMatch(OptionUpgrade::usesAuto)) {
+            throw AdmissionRefusal.unsupported(command, "balance auto");
+        }
+    }
+
+    private static boolean usesAuto(VirtualHost vhost) {
+        return vhost.queues().stream().anyMatch(queue -> isAuto(queue.arguments()))
+                || vhost.policies().stream().anyMatch(OptionUpgrade::isAuto);
+    }
+
+    private static boolean isAuto(FieldTable arguments) {
+        return Balance.AUTO.text().equals(String.valueOf(arguments.get("x-balance")));
+    }
+
+    private static boolean isAuto(Policy policy) {
+        return Balance.AUTO.text().equals(policy.definition().get("balance"));
     }
 
     private static boolean isUnreadable(VirtualHost vhost) {

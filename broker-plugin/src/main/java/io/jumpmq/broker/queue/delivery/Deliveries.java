@@ -102,6 +102,7 @@ public final class Deliveries implements Claimable {
         ready.markSeen(entry);
         Delivery delivery;
         if (noAck) {
+            feed.sent(entry, consumer);
             consumed(entry);
             delivery = entry.delivery(0);
         } else {
@@ -190,7 +191,11 @@ public final class Deliveries implements Claimable {
     // Settling. A delivery that is not outstanding is ignored.
 
     public void acknowledge(Delivery delivery, long nowMillis) {
-        QueueEntry entry = take(delivery);
+        QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        if (entry != null) {
+            feed.acknowledged(entry, nowMillis);
+        }
+        release(delivery, entry);
         if (entry != null) {
             counters.acknowledged++;
             consumed(entry);
@@ -261,7 +266,11 @@ public final class Deliveries implements Claimable {
     }
 
     private @Nullable QueueEntry take(Delivery delivery) {
-        QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
+        return release(delivery, unacked.take(delivery.position(), delivery.attempt()));
+    }
+
+    /** Frees what a settled delivery held. The entry is null if it was not outstanding. */
+    private @Nullable QueueEntry release(Delivery delivery, @Nullable QueueEntry entry) {
         if (entry == null) {
             feed.releaseBucket(delivery);
         } else {

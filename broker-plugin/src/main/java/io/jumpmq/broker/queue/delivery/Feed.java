@@ -32,7 +32,8 @@ public interface Feed {
     long nextDeadline();
 
     /** The consumer to which a new message passes straight through; null if it has to wait. */
-    @Nullable QueueConsumer passThrough(QueueEntry entry);
+    @Nullable
+    QueueConsumer passThrough(QueueEntry entry);
 
     /** Delivers until no consumer can take a message. */
     void deliver(Deliveries deliveries, long nowMillis);
@@ -41,7 +42,8 @@ public interface Feed {
     void followUp(Deliveries deliveries, long nowMillis);
 
     /** Removes the message for a get; null if there is none in memory. */
-    @Nullable QueueEntry fetch(long nowMillis);
+    @Nullable
+    QueueEntry fetch(long nowMillis);
 
     /** See {@code MessageQueue.awaitsLoad}. */
     boolean awaitsLoad(boolean accumulates, long nowMillis);
@@ -66,6 +68,12 @@ public interface Feed {
     default MessageHeader unlabelled(MessageHeader header) {
         return header;
     }
+
+    /** A delivery is acknowledged. It still has its consumer, and {@link #settled} follows. */
+    default void acknowledged(QueueEntry entry, long nowMillis) {}
+
+    /** A message is handed out, and needs no acknowledgement. The consumer is null for a get. */
+    default void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {}
 
     default void settled(QueueEntry entry) {}
 

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells about when the message at a position arrived, without a time in each message. It keeps a sample for each second, and thins out
+ * Tells about when the message at a position arrived, without a time in each message. It keeps ten samples a second, and thins out
  * the older ones so that the error stays a small part of the age.
  */
 public final class ArrivalTimes {
-    private static final long STEP_MILLIS = 1_000;
+    private static final long STEP_MILLIS = 100;
     private static final int MAX_SAMPLES = 256;
 
     private record Sample(long position, long millis) {}

@@ -16,8 +16,11 @@ final class BucketLine {
     /** Every message enters here. */
     final MessageLine shared = new MessageLine(this);
 
+    final BucketDemand demand = new BucketDemand();
+
     /** Null unless one of its keys has a line of its own. */
-    @Nullable KeyLines keys;
+    @Nullable
+    KeyLines keys;
 
     // The next three are here so that a message of a healthy key seldom touches other objects.
 
@@ -51,8 +54,12 @@ final class BucketLine {
     /** Since when its owner waits for its holder. */
     long waitingSinceMillis = QueueEntry.NEVER;
 
+    /** Until then, the {@link LagBalancer} does not move it to a member that has no room for it. */
+    long pinnedUntilMillis = Long.MIN_VALUE;
+
     /** Its owner's heap that it is in, while it is deliverable. */
-    @Nullable BucketHeap heap;
+    @Nullable
+    BucketHeap heap;
 
     BucketLine(int number) {
         this.number = number;
@@ -95,13 +102,15 @@ final class BucketLine {
                         .toList();
     }
 
-    @Nullable KeyLine lineOf(long keyHash) {
+    @Nullable
+    KeyLine lineOf(long keyHash) {
         return keys == null ? null : keys.byHash.get(keyHash);
     }
 
     // Unsettled deliveries.
 
-    @Nullable QueueConsumer holder() {
+    @Nullable
+    QueueConsumer holder() {
         return holder;
     }
 

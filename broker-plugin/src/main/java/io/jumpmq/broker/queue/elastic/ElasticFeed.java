@@ -126,7 +126,10 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public long nextDeadline() {
-        return isClosed ? QueueEntry.NEVER : Math.min(nextExpiryMillis(), members.roster.nextDeadline());
+        return isClosed
+                ? QueueEntry.NEVER
+                : Math.min(
+                        nextExpiryMillis(), Math.min(members.roster.nextDeadline(), ready.lag.nextDeadline(unacked)));
     }
 
     // Consumers.
@@ -143,6 +146,7 @@ public final class ElasticFeed implements Feed {
         }
         ready.nowMillis = nowMillis;
         members.review(nowMillis);
+        ready.lag.balance(unacked, nowMillis);
         dropExpired(nowMillis);
         for (ElasticMember member = buckets.nextAwake(); member != null; member = buckets.nextAwake()) {
             serve(member, deliveries, nowMillis);
@@ -270,6 +274,16 @@ public final class ElasticFeed implements Feed {
     @Override
     public MessageHeader unlabelled(MessageHeader header) {
         return members.headers == null ? header : AssignmentHeaders.removeFrom(header);
+    }
+
+    @Override
+    public void acknowledged(QueueEntry entry, long nowMillis) {
+        ready.lag.meter.acknowledged(entry, nowMillis);
+    }
+
+    @Override
+    public void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        ready.lag.meter.sent(entry, consumer);
     }
 
     @Override

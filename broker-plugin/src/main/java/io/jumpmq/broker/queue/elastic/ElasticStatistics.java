@@ -24,7 +24,7 @@ public final class ElasticStatistics {
     private ElasticStatistics() {}
 
     /** Any thread; the values may be a moment old. */
-    public static ElasticFigures figures(BucketBacklog ready) {
+    public static ElasticFigures figures(BucketBacklog ready, boolean hasStuckKeys) {
         LongSummaryStatistics waiting = new LongSummaryStatistics();
         ready.buckets.forEach(line -> {
             long since = line.waitingSinceMillis;
@@ -41,10 +41,11 @@ public final class ElasticStatistics {
                 present.stream().mapToInt(member -> member.ready).max().orElse(0),
                 ready.keys.withoutKey(),
                 ready.keys.crowdedBucket(),
-                ready.review.warnings());
+                ready.review.warnings(),
+                hasStuckKeys ? ready.lag.verdict().withStuckKeys() : ready.lag.verdict());
     }
 
-    public static ElasticSnapshot snapshot(BucketBacklog ready, long nowMillis) {
+    public static ElasticSnapshot snapshot(BucketBacklog ready, boolean hasStuckKeys, long nowMillis) {
         Assignment assignment = ready.members.roster.assignment();
         IntFunction<@Nullable String> ownerOf = ready.buckets.isFree() ? bucket -> null : assignment::ownerOf;
         List<ElasticSnapshot.Bucket> buckets = new ArrayList<>(ready.buckets.size());
@@ -87,7 +88,7 @@ public final class ElasticStatistics {
             members.add(describe(
                     ready, member, backlogs.getOrDefault(member.id(), 0), unsettled.getOrDefault(member.id(), 0), age));
         }
-        return new ElasticSnapshot(assignment, members, buckets, figures(ready), load(ready));
+        return new ElasticSnapshot(assignment, members, buckets, figures(ready, hasStuckKeys), load(ready));
     }
 
     private static ElasticLoad load(BucketBacklog ready) {

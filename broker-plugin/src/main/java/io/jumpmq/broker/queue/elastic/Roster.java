@@ -10,7 +10,9 @@ import io.jumpmq.ring.RingFormatException;
 import io.jumpmq.ring.Traffic;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,11 @@ public final class Roster {
 
     /** The traffic that the next review balances. */
     private @Nullable Traffic unbalanced;
+
+    /** The new owners that the next review gives buckets. */
+    private Map<Integer, String> moves = Map.of();
+
+    private Set<String> stalled = Set.of();
 
     private long reviewAtMillis = NEVER;
     private long saveAtMillis = NEVER;
@@ -82,6 +89,17 @@ public final class Roster {
             unbalanced = traffic;
             reviewAtMillis = NOW;
         }
+    }
+
+    /**
+     * The {@link LagBalancer} has decided. A review must follow before the members change.
+     *
+     * @param stalledMembers these get no buckets from members that leave
+     */
+    void move(Map<Integer, String> newOwners, Set<String> stalledMembers) {
+        moves = newOwners;
+        stalled = stalledMembers;
+        reviewAtMillis = moves.isEmpty() ? reviewAtMillis : NOW;
     }
 
     /** A member has a new active consumer, with these options. */
@@ -142,6 +160,7 @@ public final class Roster {
                 edit.forgetAbsentSince(nowMillis - settings.ttlMillis()).apply();
         assignment = balanced(edited);
         unbalanced = null;
+        moves = Map.of();
         disconnectedAt = inGrace;
         reviewAtMillis = nextExpiryMillis();
         if (!assignment.equals(before)) {
@@ -154,10 +173,26 @@ public final class Roster {
 
     /** A member in its grace period neither gives nor takes buckets. */
     private Assignment balanced(Assignment edited) {
-        if (balance() != Balance.LOAD) {
-            return edited.withoutOverrides();
+        return switch (balance()) {
+            case KEYS, FREE -> edited.withoutOverrides();
+            case LOAD -> unbalanced == null ? edited : Balancer.rebalance(edited, unbalanced, connected.keySet());
+            case AUTO -> avoidingStalled(edited).withOverrides(moves);
+        };
+    }
+
+    /** Passes on the buckets that a change of the members would give to a stalled one. */
+    private Assignment avoidingStalled(Assignment edited) {
+        List<String> others =
+                connected.keySet().stream().filter(id -> !stalled.contains(id)).toList();
+        Map<Integer, String> passed = new HashMap<>();
+        if (!stalled.isEmpty() && !others.isEmpty()) {
+            edited.forEachMove(assignment, (bucket, from, to) -> {
+                if (to != null && stalled.contains(to)) {
+                    passed.put(bucket, others.get(passed.size() % others.size()));
+                }
+            });
         }
-        return unbalanced == null ? edited : Balancer.rebalance(edited, unbalanced, connected.keySet());
+        return edited.withOverrides(passed);
     }
 
     private int weightOf(String id, int ownWeight) {

@@ -11,7 +11,9 @@ public enum Balance {
     /** Buckets move until a member's share of the messages follows its weight. */
     LOAD,
     /** Buckets have no owners: any member with capacity gets the oldest bucket without a holder. */
-    FREE;
+    FREE,
+    /** Buckets move only from a member that is behind to members that are not, and later back. */
+    AUTO;
 
     public static final List<String> TEXTS =
             Arrays.stream(values()).map(Balance::text).toList();

@@ -22,7 +22,8 @@ public record ElasticFigures(
         int largestBacklog,
         long withoutKey,
         int crowdedBucket,
-        List<QueueEvent.ConsumerWarning> warnings) {
+        List<QueueEvent.ConsumerWarning> warnings,
+        Verdict verdict) {
 
     public long longestWaitMillis(long nowMillis) {
         return Math.max(0, nowMillis - waitingSinceMillis);

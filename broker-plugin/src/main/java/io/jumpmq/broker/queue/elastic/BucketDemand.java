@@ -1,0 +1,68 @@
+package io.jumpmq.broker.queue.elastic;
+
+/** How much work one bucket brings: the rate of its messages, and what each costs. */
+final class BucketDemand {
+    /** The estimate of the cost starts as if so many messages had the average cost. */
+    private static final float PRIOR_MESSAGES = 2;
+
+    /** A longer time is more likely a pause of the consumer than the cost of the message. */
+    private static final float MAX_COST = 50;
+
+    /** The sums of the costs are halved at so many messages. */
+    private static final float FADE_MESSAGES = 1_024;
+
+    private float rate;
+    private float costs;
+    private float timed;
+    private int completed;
+
+    /** Its ready and unsettled messages when the last round ended. */
+    private int pending;
+
+    /** Whether its messages wait for a reason that another member would not change. Set anew in each round. */
+    boolean isStuck;
+
+    /** Counts a message that a consumer has finished. */
+    void completed() {
+        completed++;
+    }
+
+    /** A message took so many times the average of its member. */
+    void took(double cost) {
+        costs += Math.min(MAX_COST, (float) cost);
+        if (++timed >= FADE_MESSAGES) {
+            costs /= 2;
+            timed /= 2;
+        }
+    }
+
+    /**
+     * Infers the arrivals from what was completed and what is left, so the messages of parked keys do not count.
+     *
+     * @param weight the weight of this round in the average rate
+     * @return whether the bucket had work in this round
+     */
+    boolean endRound(int nowPending, long millis, double weight) {
+        boolean hadWork = completed > 0 || nowPending > 0;
+        double arrivals = Math.max(0, completed + nowPending - pending);
+        rate += (float) (weight * (1_000 * arrivals / millis - rate));
+        pending = nowPending;
+        completed = 0;
+        return hadWork;
+    }
+
+    /** The time that one of its messages takes, relative to the average message. */
+    double cost() {
+        return (costs + PRIOR_MESSAGES) / (timed + PRIOR_MESSAGES);
+    }
+
+    /** The work that arrives per second. */
+    double load() {
+        return isStuck ? 0 : cost() * rate;
+    }
+
+    /** The work that waits. */
+    double backlog() {
+        return isStuck ? 0 : cost() * pending;
+    }
+}

@@ -1,0 +1,274 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.ring.Assignment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rule of {@code x-balance=auto}, for one round. Lag decides whether a member gives or takes buckets, and its
+ * <i>level</i> decides how many: the work that its buckets bring, divided by its capacity.
+ *
+ * <ol>
+ *   <li>A stalled member gives all its buckets to members that are not stalled.
+ *   <li>A member that is behind gives buckets to members that keep up, the heaviest first, until it is at the target
+ *       level. One that is near that level already is behind by chance, and gives nothing.
+ *   <li>If its heavy buckets alone are too much for it, one goes to a member that can do better, which then makes room.
+ *   <li>A member that has kept up for a while takes its own buckets back from members that are busier and no faster.
+ * </ol>
+ *
+ * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
+ */
+final class LagBalancer {
+    // The target level is the mean level, within these bounds.
+    private static final double MIN_TARGET = 0.8;
+    private static final double MAX_TARGET = 0.95;
+
+    /** A member gives buckets only if it is so far above the target level. */
+    private static final double MARGIN = 0.1;
+
+    /** A member takes buckets back until it has this share of the load of their owners. */
+    private static final double RECLAIMED_LOAD = 0.9;
+
+    /** What a member that keeps up takes in one round even at the target level: a thread pool always seems to be there. */
+    private static final double PROBE = 0.05;
+
+    /** A bucket is heavy from this share of a typical member's capacity. */
+    private static final double HEAVY = 0.1;
+
+    /** A backlog raises a bucket's demand only to this share, so that the bucket still fits an idle member. */
+    private static final double MAX_BACKLOG_DEMAND = 0.7;
+
+    /** The least ratio between two measurements that is not taken for noise. */
+    private static final double CLEARLY = 1.25;
+
+    // In tolerances.
+    private static final int DRAIN = 20;
+    private static final int CALM_TO_TAKE = 2;
+    private static final int CALM_TO_RECLAIM = 30;
+    private static final int HEAVY_MOVE_INTERVAL = 300;
+
+    /** One round moves at most one in so many buckets, or {@link #MIN_BUDGET}. */
+    private static final int BUDGET_ONE_IN = 32;
+
+    private static final int MIN_BUDGET = 8;
+
+    /** In one round, a member takes back at most one in so many buckets of an equal share. */
+    private static final int RECLAIM_ONE_IN = 100;
+
+    /** A member, with the moves of this round. */
+    private final class Plan {
+        final MemberLag lag;
+        final double weight;
+        final double firstLevel;
+        double load;
+        double demand;
+        double heavyLoad;
+        int reclaimed;
+
+        Plan(MemberLag lag, double weight) {
+            this.lag = lag;
+            this.weight = weight;
+            for (BucketLine line : lag.lines) {
+                add(line, 1);
+            }
+            this.firstLevel = levelWith(0);
+        }
+
+        void add(BucketLine line, int sign) {
+            load += sign * line.demand.load();
+            demand += sign * demandOf(line);
+            heavyLoad += isHeavy(line) ? sign * line.demand.load() : 0;
+        }
+
+        double levelWith(double change) {
+            return (demand + change) / lag.capacity;
+        }
+
+        double heavyLevelWith(double change) {
+            return (heavyLoad + change) / lag.capacity;
+        }
+
+        boolean hasKeptUp(int tolerances) {
+            return lag.member.behindAtMillis <= nowMillis - tolerances * round.toleranceMillis();
+        }
+    }
+
+    private final LagMeter.Round round;
+    private final Assignment assignment;
+    private final long nowMillis;
+    private final Map<String, Plan> plans = new LinkedHashMap<>();
+    private final Map<Integer, String> moves = new HashMap<>();
+    private final List<Plan> takers;
+    private final int budget;
+    private final double target;
+
+    private LagBalancer(LagMeter.Round round, Assignment assignment, long nowMillis) {
+        this.round = round;
+        this.assignment = assignment;
+        this.nowMillis = nowMillis;
+        this.budget = Math.max(MIN_BUDGET, assignment.bucketCount() / BUDGET_ONE_IN);
+        double load = 0;
+        double capacity = 0;
+        for (MemberLag lag : round.members()) {
+            int weight =
+                    Objects.requireNonNull(assignment.member(lag.member.id)).weight();
+            plans.put(lag.member.id, new Plan(lag, weight));
+            load += Math.min(lag.load, 2 * lag.capacity);
+            capacity += lag.isStalled ? 0 : lag.capacity;
+        }
+        this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, load / capacity));
+        this.takers = plans.values().stream()
+                .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.lag.member.pace.silentMillis() == 0)
+                .toList();
+    }
+
+    /** The new owners, by bucket. The round must have measured this assignment. */
+    static Map<Integer, String> moves(LagMeter.Round round, Assignment assignment, long nowMillis) {
+        return round.capacity() == 0 ? Map.of() : new LagBalancer(round, assignment, nowMillis).plan();
+    }
+
+    private Map<Integer, String> plan() {
+        List<Plan> givers = plans.values().stream()
+                .filter(plan -> plan.lag.isBehind)
+                .sorted(Comparator.comparingLong(plan -> -plan.lag.millis))
+                .toList();
+        for (Plan giver : givers) {
+            List<BucketLine> lines = new ArrayList<>(giver.lag.lines);
+            lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
+            if (giver.lag.isStalled) {
+                evacuate(giver, lines);
+            } else if (!takers.isEmpty() && giver.firstLevel > Math.min(1, target + MARGIN)) {
+                moveHeavyBucket(giver, lines);
+                relieve(giver, lines);
+            }
+        }
+        reclaim();
+        return moves;
+    }
+
+    /** The work per second that a bucket needs for its arrivals, and to clear its backlog soon. */
+    private double demandOf(BucketLine line) {
+        double load = line.demand.load();
+        double withBacklog = load + 1_000 * line.demand.backlog() / (DRAIN * round.toleranceMillis());
+        return Math.max(load, Math.min(withBacklog, MAX_BACKLOG_DEMAND * round.capacity()));
+    }
+
+    private boolean isHeavy(BucketLine line) {
+        return line.demand.load() >= HEAVY * round.capacity();
+    }
+
+    private void evacuate(Plan giver, List<BucketLine> lines) {
+        List<Plan> candidates = takers.isEmpty()
+                ? plans.values().stream()
+                        .filter(plan -> plan.lag.member.pace.silentMillis() == 0)
+                        .toList()
+                : takers;
+        if (candidates.isEmpty()) {
+            return;
+        }
+        for (BucketLine line : lines) {
+            if (moves.size() < budget && demandOf(line) > 0) {
+                move(line, giver, idlestWith(candidates, demandOf(line)));
+            }
+        }
+        for (int bucket = 0; bucket < assignment.bucketCount() && moves.size() < budget; bucket++) {
+            if (giver.lag.member.id.equals(assignment.ownerOf(bucket))) {
+                moves.putIfAbsent(bucket, candidates.get(moves.size() % candidates.size()).lag.member.id);
+            }
+        }
+    }
+
+    /** A key that is both hot and costly makes each owner seem slow. The interval keeps it from touring the members. */
+    private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
+        if (giver.heavyLevelWith(0) <= MAX_TARGET || moves.size() >= budget) {
+            return;
+        }
+        for (BucketLine line : lines) {
+            if (isHeavy(line) && line.pinnedUntilMillis <= nowMillis) {
+                double load = line.demand.load();
+                Plan taker = Collections.min(takers, Comparator.comparingDouble(plan -> plan.heavyLevelWith(load)));
+                double peak = Math.max(taker.heavyLevelWith(load), giver.heavyLevelWith(-load));
+                if (CLEARLY * peak < giver.heavyLevelWith(0)) {
+                    line.pinnedUntilMillis = nowMillis + HEAVY_MOVE_INTERVAL * round.toleranceMillis();
+                    move(line, giver, taker);
+                    return;
+                }
+            }
+        }
+    }
+
+    private void relieve(Plan giver, List<BucketLine> lines) {
+        for (BucketLine line : lines) {
+            double demand = demandOf(line);
+            if (moves.size() >= budget || giver.levelWith(0) <= target || demand == 0) {
+                return;
+            }
+            if (!moves.containsKey(line.number)) {
+                Plan taker = takerOf(demand, giver.levelWith(-demand / 2));
+                if (taker != null) {
+                    move(line, giver, taker);
+                }
+            }
+        }
+    }
+
+    /** The taker that has room for a bucket and is left with the lowest level, if that is below a limit. */
+    private @Nullable Plan takerOf(double demand, double limit) {
+        Plan best = null;
+        for (Plan taker : takers) {
+            double level = taker.levelWith(demand);
+            if (level <= Math.max(target, taker.firstLevel + PROBE)
+                    && level < (best == null ? limit : best.levelWith(demand))) {
+                best = taker;
+            }
+        }
+        return best;
+    }
+
+    private static Plan idlestWith(List<Plan> candidates, double demand) {
+        return Collections.min(candidates, Comparator.comparingDouble(plan -> plan.levelWith(demand)));
+    }
+
+    private void reclaim() {
+        int most = Math.max(1, assignment.bucketCount() / Math.max(1, plans.size()) / RECLAIM_ONE_IN);
+        for (Plan owner : plans.values()) {
+            for (BucketLine line : owner.lag.lines) {
+                Plan home = plans.get(assignment.homeOf(line.number));
+                if (home != null
+                        && home != owner
+                        && home.reclaimed < most
+                        && moves.size() < budget
+                        && !moves.containsKey(line.number)
+                        && mayReclaim(home, owner, line.demand.load())) {
+                    home.reclaimed++;
+                    move(line, owner, home);
+                }
+            }
+        }
+    }
+
+    /** A member without recent messages is tried with a few buckets. */
+    private boolean mayReclaim(Plan home, Plan owner, double load) {
+        Pace own = home.lag.member.pace;
+        Pace other = owner.lag.member.pace;
+        boolean isSlower =
+                own.isKnown() && other.isKnown() && own.latencyMillis() > CLEARLY * other.latencyMillis() + 1;
+        return home.hasKeptUp(CALM_TO_RECLAIM)
+                && own.silentMillis() == 0
+                && !isSlower
+                && (home.load + load) / home.weight < RECLAIMED_LOAD * owner.load / owner.weight;
+    }
+
+    private void move(BucketLine line, Plan from, Plan to) {
+        from.add(line, -1);
+        to.add(line, 1);
+        moves.put(line.number, to.lag.member.id);
+    }
+}

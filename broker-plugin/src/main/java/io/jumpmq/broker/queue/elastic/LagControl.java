@@ -1,0 +1,59 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.Verdict;
+import java.util.stream.Collectors;
+
+/**
+ * Ends the rounds of the {@link LagMeter}, and acts on them. With {@link Balance#AUTO}, the queue's timer ends a round
+ * each second while there is work. Otherwise only the verdict needs them, and the periodic review ends them.
+ */
+public final class LagControl {
+    final LagMeter meter;
+    private final ElasticMembers members;
+    private volatile Verdict verdict = Verdict.IDLE;
+
+    LagControl(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals) {
+        this.meter = new LagMeter(buckets, members, arrivals);
+        this.members = members;
+    }
+
+    /** As of the last round, without regard to stuck keys. Any thread. */
+    Verdict verdict() {
+        return verdict;
+    }
+
+    /** When {@link #balance} has something to do. */
+    long nextDeadline(UnackedMessages unacked) {
+        return members.roster.balance() == Balance.AUTO ? meter.roundEndMillis(unacked) : QueueEntry.NEVER;
+    }
+
+    /** Moves buckets if a round is due. The members must have been reviewed. */
+    void balance(UnackedMessages unacked, long nowMillis) {
+        if (nextDeadline(unacked) <= nowMillis) {
+            LagMeter.Round round = endRound(unacked, nowMillis);
+            members.roster.move(
+                    LagBalancer.moves(round, members.roster.assignment(), nowMillis),
+                    round.members().stream()
+                            .filter(lag -> lag.isStalled)
+                            .map(lag -> lag.member.id)
+                            .collect(Collectors.toUnmodifiableSet()));
+            members.review(nowMillis);
+        }
+    }
+
+    /** Updates the verdict, unless the queue's timer does that. To be called every few seconds. */
+    public void review(UnackedMessages unacked, long nowMillis) {
+        if (members.roster.balance() != Balance.AUTO && meter.roundEndMillis(unacked) <= nowMillis) {
+            endRound(unacked, nowMillis);
+        }
+    }
+
+    private LagMeter.Round endRound(UnackedMessages unacked, long nowMillis) {
+        LagMeter.Round round = meter.endRound(unacked, nowMillis);
+        verdict = Diagnosis.of(round);
+        return round;
+    }
+}

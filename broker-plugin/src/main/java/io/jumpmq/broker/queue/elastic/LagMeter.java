@@ -1,0 +1,232 @@
+package io.jumpmq.broker.queue.elastic;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures, in rounds, how far each member of an elastic queue is behind, what it can do and what its buckets ask of it.
+ * A round costs O(buckets + unsettled deliveries).
+ *
+ * <p>A member is <i>behind</i> if its lag exceeds the <i>tolerance</i>: one second, or more if messages take long. All
+ * other periods are multiples of the tolerance, so the rules hold for work of milliseconds and of minutes.
+ */
+final class LagMeter {
+    static final long ROUND_MILLIS = 1_000;
+
+    private static final long MIN_TOLERANCE_MILLIS = 1_000;
+
+    /** A member that keeps up seldom has so many messages in line. */
+    private static final int TOLERATED_MESSAGES = 25;
+
+    /** For thread pools, whose messages take far longer than the time between two acknowledgements. */
+    private static final int TOLERATED_LATENCIES = 3;
+
+    private static final double SHORTEST_LATENCY_WINDOW_MILLIS = 300_000;
+
+    /** A member is slow if a message takes it so many times as long as the typical member, beyond the clock's error. */
+    private static final double SLOW = 1.5;
+
+    private static final int CLOCK_MILLIS = 2;
+
+    // In tolerances.
+    private static final int PACE_WINDOW = 15;
+    private static final int RATE_WINDOW = 30;
+    private static final int STALL = 5;
+
+    /**
+     * The result of a round.
+     *
+     * @param members those that have a consumer
+     * @param unowned the buckets that wait for none of these
+     * @param capacity that of the median member; 0 until a message was completed
+     * @param bucketsWithWork the buckets that had messages of keys that are not parked
+     */
+    record Round(
+            List<MemberLag> members, MemberLag unowned, long toleranceMillis, double capacity, int bucketsWithWork) {}
+
+    private final Buckets buckets;
+    private final ElasticMembers members;
+    private final ArrivalTimes arrivals;
+
+    private long startMillis = Long.MIN_VALUE;
+    private long toleranceMillis = MIN_TOLERANCE_MILLIS;
+    private double capacity;
+
+    /** The sum of the weights of all rounds in the buckets' rates. It approaches 1. */
+    private double rateWeights;
+
+    // The shortest time from delivery to acknowledgement: in this round, and in the last minutes.
+    private long roundShortestMillis = Long.MAX_VALUE;
+    private double shortestMillis = Double.NaN;
+
+    private boolean hadWork;
+
+    LagMeter(Buckets buckets, ElasticMembers members, ArrivalTimes arrivals) {
+        this.buckets = buckets;
+        this.members = members;
+        this.arrivals = arrivals;
+    }
+
+    void acknowledged(QueueEntry entry, long nowMillis) {
+        BucketDemand demand = buckets.line(entry.bucket()).demand;
+        demand.completed();
+        hadWork = true;
+        ElasticMember member = ElasticMember.of(entry.consumer);
+        if (member != null) {
+            long latency = KeyLookup.unsettledMillis(entry, nowMillis);
+            member.pace.acknowledged(demand, nowMillis - latency, nowMillis);
+            roundShortestMillis = Math.min(roundShortestMillis, latency);
+        }
+    }
+
+    /** A message has left without an acknowledgement. */
+    void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
+        BucketDemand demand = buckets.line(entry.bucket()).demand;
+        demand.completed();
+        hadWork = true;
+        ElasticMember member = ElasticMember.of(consumer);
+        if (member != null) {
+            member.pace.sent(demand.cost());
+        }
+    }
+
+    /** When the current round has lasted long enough; {@link QueueEntry#NEVER} while there is nothing to measure. */
+    long roundEndMillis(UnackedMessages unacked) {
+        return hadWork || unacked.count() > 0 || !buckets.byAge.isEmpty()
+                ? startMillis + ROUND_MILLIS
+                : QueueEntry.NEVER;
+    }
+
+    Round endRound(UnackedMessages unacked, long nowMillis) {
+        boolean isFirst = startMillis == Long.MIN_VALUE;
+        long millis = isFirst ? ROUND_MILLIS : nowMillis - startMillis;
+        startMillis = nowMillis;
+        Map<ElasticMember, MemberLag> lags = new LinkedHashMap<>();
+        for (ElasticMember member : members.present()) {
+            if (member.active != null) {
+                lags.put(member, new MemberLag(member));
+            }
+        }
+        MemberLag unowned = new MemberLag(buckets.pool);
+        buckets.forEach(line -> line.demand.isStuck = isStuck(line));
+        unacked.entries().forEach(entry -> examine(entry, lags, nowMillis));
+        // The messages that the first round finds may have been recovered, so they do not count as arrivals.
+        int bucketsWithWork = examineLines(lags, unowned, millis, isFirst ? 0 : rateWeight(millis));
+        hadWork = bucketsWithWork > 0;
+
+        List<MemberLag> all = new ArrayList<>(lags.values());
+        double decay = decay(millis, PACE_WINDOW);
+        unowned.millis = age(unowned, nowMillis);
+        for (MemberLag lag : all) {
+            lag.millis = age(lag, nowMillis);
+            long waited = buckets.isFree() ? Math.max(lag.millis, unowned.millis) : lag.millis;
+            lag.member.pace.endRound(millis, decay, waited >= millis && lag.isAwaited, lag.isAwaited);
+        }
+        updateTolerance(all, millis);
+        all.forEach(lag -> judge(lag, nowMillis));
+        return new Round(all, unowned, toleranceMillis, capacity, bucketsWithWork);
+    }
+
+    /** A message that comes back once may only have lost its consumer. */
+    private static boolean hasFailed(QueueEntry entry) {
+        return Math.max(entry.acquiredCount, entry.deliveryCount) > 1;
+    }
+
+    private boolean isStuck(BucketLine line) {
+        if (line.count() == 0) {
+            return false;
+        }
+        BucketEntry head = line.front().head();
+        return line.isStopped() || buckets.isGated(line.headPosition()) || (head != null && hasFailed(head));
+    }
+
+    private void examine(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
+        BucketLine line = buckets.line(entry.bucket());
+        MemberLag holder = lags.get(ElasticMember.of(entry.consumer));
+        long heldMillis = KeyLookup.unsettledMillis(entry, nowMillis);
+        if (holder == null || holder.member.pace.hasPassed(nowMillis - heldMillis)) {
+            line.demand.isStuck |= heldMillis > STALL * toleranceMillis;
+        } else if (hasFailed(entry)) {
+            line.demand.isStuck = true;
+        } else {
+            holder.isAwaited = true;
+            holder.waitsWith(line, entry.position());
+        }
+    }
+
+    /** Returns how many buckets had work. */
+    private int examineLines(Map<ElasticMember, MemberLag> lags, MemberLag unowned, long millis, double weight) {
+        int[] withWork = {0};
+        buckets.forEach(line -> {
+            withWork[0] += line.demand.endRound(line.count() + line.unsettled(), millis, weight) ? 1 : 0;
+            MemberLag owner = lags.getOrDefault(buckets.ownerOf(line), unowned);
+            MemberLag holder = lags.get(ElasticMember.of(line.holder()));
+            // A bucket that waits for a stalled holder brings its new owner no work yet.
+            line.demand.isStuck |= holder != null && holder != owner && isStalled(holder);
+            if (!line.demand.isStuck) {
+                owner.lines.add(line);
+                owner.load += line.demand.load();
+                if (line.unsettled() == 0 || holder == owner) {
+                    owner.waitsWith(line, line.headPosition());
+                }
+            }
+        });
+        return withWork[0];
+    }
+
+    private long age(MemberLag lag, long nowMillis) {
+        return lag.oldestLine == null ? 0 : arrivals.ageMillis(lag.oldestPosition, nowMillis);
+    }
+
+    private double decay(long millis, int tolerances) {
+        return Math.exp(-(double) millis / (tolerances * toleranceMillis));
+    }
+
+    private double rateWeight(long millis) {
+        double weight = 1 - decay(millis, RATE_WINDOW);
+        rateWeights += weight * (1 - rateWeights);
+        return weight / rateWeights;
+    }
+
+    private void updateTolerance(List<MemberLag> all, long millis) {
+        double[] capacities = all.stream()
+                .map(lag -> lag.member.pace)
+                .filter(Pace::isKnown)
+                .mapToDouble(Pace::capacity)
+                .sorted()
+                .toArray();
+        capacity = capacities.length == 0 ? capacity : capacities[capacities.length / 2];
+        if (roundShortestMillis != Long.MAX_VALUE) {
+            double weight = Math.min(1, millis / SHORTEST_LATENCY_WINDOW_MILLIS);
+            shortestMillis = roundShortestMillis > shortestMillis
+                    ? shortestMillis + weight * (roundShortestMillis - shortestMillis)
+                    : roundShortestMillis;
+            roundShortestMillis = Long.MAX_VALUE;
+        }
+        double forMessages = capacity == 0 ? 0 : TOLERATED_MESSAGES * 1_000 / capacity;
+        double forLatency = Double.isNaN(shortestMillis) ? 0 : TOLERATED_LATENCIES * shortestMillis;
+        toleranceMillis = Math.max(MIN_TOLERANCE_MILLIS, (long) Math.max(forMessages, forLatency));
+    }
+
+    private void judge(MemberLag lag, long nowMillis) {
+        ElasticMember member = lag.member;
+        lag.capacity = member.pace.isKnown() ? member.pace.capacity() : capacity;
+        member.isSlow = 1_000 / lag.capacity > SLOW * 1_000 / capacity + CLOCK_MILLIS;
+        lag.isStalled = isStalled(lag);
+        lag.isBehind = lag.millis > toleranceMillis || lag.isStalled;
+        if (lag.isBehind) {
+            member.behindAtMillis = nowMillis;
+        }
+    }
+
+    /** Until a message was completed, nothing shows how long one may take. */
+    private boolean isStalled(MemberLag lag) {
+        return capacity > 0 && lag.member.pace.silentMillis() >= STALL * toleranceMillis;
+    }
+}

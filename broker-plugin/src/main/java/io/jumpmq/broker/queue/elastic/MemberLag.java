@@ -1,0 +1,48 @@
+package io.jumpmq.broker.queue.elastic;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What one round of the {@link LagMeter} found out about a member. */
+final class MemberLag {
+    final ElasticMember member;
+
+    /** The buckets that it owns and that are not stuck. */
+    final List<BucketLine> lines = new ArrayList<>();
+
+    /** The age of the oldest message that waits for it, in the queue or in its prefetch. */
+    long millis;
+
+    /** Work per second; that of a typical member while its own is unknown. */
+    double capacity;
+
+    /** The work that arrives per second in its buckets. */
+    double load;
+
+    boolean isBehind;
+
+    /** Whether it has acknowledged nothing for a long time, although it had messages. */
+    boolean isStalled;
+
+    /** Whether it owes an acknowledgement, or takes no messages. */
+    boolean isAwaited;
+
+    /** The position and the bucket of its oldest message. */
+    long oldestPosition = PositionLine.NONE;
+
+    @Nullable
+    BucketLine oldestLine;
+
+    MemberLag(ElasticMember member) {
+        this.member = member;
+        this.isAwaited = member.active != null && !member.active.hasRoom();
+    }
+
+    void waitsWith(BucketLine line, long position) {
+        if (position < oldestPosition) {
+            oldestPosition = position;
+            oldestLine = line;
+        }
+    }
+}

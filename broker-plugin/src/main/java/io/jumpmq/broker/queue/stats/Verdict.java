@@ -1,0 +1,44 @@
+package io.jumpmq.broker.queue.stats;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether an elastic queue keeps up, and if not, the main reason.
+ *
+ * @param neededConsumers about how many consumers of the typical speed the queue needs. Parked keys do not count, and
+ *     it never exceeds the buckets with work
+ * @param lagMillis the age of the oldest message that waits for a consumer, in the queue or in a prefetch
+ * @param member the member that is slow or has the hot key; else null
+ * @param bucket the bucket of the hot key; else -1
+ */
+public record Verdict(
+        Kind kind,
+        int neededConsumers,
+        long lagMillis,
+        @Nullable String member,
+        int bucket) {
+    /** The verdict on a queue without messages. */
+    public static final Verdict IDLE = new Verdict(Kind.KEEPS_UP, 0, 0, null, -1);
+
+    /** The possible verdicts. */
+    public enum Kind {
+        KEEPS_UP,
+        /** One bucket brings more work than its member can do. */
+        HOT_KEY,
+        /** One member is behind, although the members together could keep up. */
+        SLOW_MEMBER,
+        /** The members keep up, but some keys fail, are paused or stay unacknowledged. */
+        STUCK_KEYS,
+        NEEDS_CONSUMERS;
+
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** The verdict for a queue that also has stuck keys. A lag is the more urgent finding, so it stays. */
+    public Verdict withStuckKeys() {
+        return kind == Kind.KEEPS_UP ? new Verdict(Kind.STUCK_KEYS, neededConsumers, lagMillis, null, -1) : this;
+    }
+}

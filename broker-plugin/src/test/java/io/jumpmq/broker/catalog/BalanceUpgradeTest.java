@@ -1,0 +1,59 @@
+package io.jumpmq.broker.catalog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.broker.catalog.decision.OptionUpgrade;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.broker.queue.settings.Balance;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A node of release 0.2.0 never meets a balance that it cannot read. */
+class BalanceUpgradeTest {
+    private static final Member SECOND = new Member(NodeId.of(9, 9), "n2", "two", 1, "0.2.0");
+    private static final Command ADMIT_OLD = new Command.AdmitMember(SECOND, 5);
+    private static final Command UPGRADE = new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION);
+    private static final Map<String, Object> AUTO = Map.of("x-elastic", true, "x-balance", "auto");
+    private static final Command AUTO_POLICY = new Command.SetPolicy(
+            CatalogUnderTest.V, Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("balance", "auto"), false));
+
+    private final CatalogUnderTest catalog = new CatalogUnderTest();
+
+    @BeforeEach
+    void foundCluster() {
+        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(catalog.catalog::apply);
+    }
+
+    private void propose(Command command) {
+        OptionUpgrade.requireProposable(command, catalog.catalog.cluster());
+    }
+
+    @Test
+    void autoWaitsForTheUpgrade() {
+        catalog.run(ADMIT_OLD);
+        assertThatThrownBy(() -> catalog.queue("q", AUTO)).hasMessageContaining("finish the upgrade");
+        assertThatThrownBy(() -> propose(AUTO_POLICY)).hasMessageContaining("finish the upgrade");
+
+        catalog.run(UPGRADE);
+        propose(AUTO_POLICY);
+        assertThat(catalog.queue("q", AUTO).settings().elastic().balance()).isEqualTo(Balance.AUTO);
+    }
+
+    @Test
+    void anOlderNodeCannotJoinOnceAQueueUsesAuto() {
+        catalog.queue("q", AUTO);
+        assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
+    }
+
+    @Test
+    void anOlderNodeCannotJoinOnceAPolicyUsesAuto() {
+        catalog.run(AUTO_POLICY);
+        assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
+    }
+}

@@ -1,0 +1,159 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.Verdict;
+import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What counts as lag, for {@code x-balance=auto} and the verdict. The module stats-tests has the cases under load. */
+class LagTest {
+    private static final String BAD = "bad";
+
+    private final List<RecordingChannel> working = new ArrayList<>();
+    private QueueUnderTest test = new QueueUnderTest(rules());
+    private int keys;
+
+    private static Rules rules() {
+        return Rules.plain().elastic(new ElasticSettings(256, null, null, 1, 0, 0, Map.of(), Balance.AUTO));
+    }
+
+    private QueueConsumer join(String id, RecordingChannel channel) {
+        QueueConsumer consumer = new QueueConsumer(
+                channel, new Subscription(id, false, false, 5, false, 0, new MemberOptions(id, 1, 0)));
+        test.queue.add(consumer, test.now);
+        return consumer;
+    }
+
+    private QueueConsumer joinWorking(String id) {
+        working.add(new RecordingChannel());
+        return join(id, working.get(working.size() - 1));
+    }
+
+    private void publish(String key) {
+        test.publish(Letter.of(key).key(key));
+    }
+
+    /** Each tenth of a second brings a new key and the bad one. The working members acknowledge all but the bad one. */
+    private void run(int seconds, Consumer<Delivery> onBad) {
+        for (int step = 0; step < 10 * seconds; step++) {
+            publish("k" + keys++);
+            publish(BAD);
+            test.pass(1);
+            for (RecordingChannel channel : working) {
+                for (Delivery delivery : channel.taken()) {
+                    if (RecordingChannel.body(delivery).equals(BAD)) {
+                        onBad.accept(delivery);
+                    } else {
+                        test.acknowledge(delivery);
+                    }
+                }
+            }
+            test.pass(99);
+        }
+    }
+
+    private ElasticSnapshot snapshot() {
+        return test.queue.statistics().snapshot(test.now);
+    }
+
+    private Verdict verdict() {
+        return snapshot().figures().verdict();
+    }
+
+    private void assertThatNoBucketHasMoved() {
+        assertThat(snapshot().assignment()).isEqualTo(snapshot().assignment().withoutOverrides());
+    }
+
+    @Test
+    void aParkedKeyIsStuckAndNeedsNoConsumer() {
+        RetrySettings retry = new RetrySettings(RetrySettings.Type.ALL, 3_600_000, 3_600_000, 1, false);
+        test = new QueueUnderTest(rules().retry(retry));
+        joinWorking("a");
+        joinWorking("b");
+        run(20, bad -> test.queue.settle(Settlement.NACK, List.of(bad), test.now));
+        assertThat(verdict().kind()).isEqualTo(Kind.STUCK_KEYS);
+        assertThat(verdict().neededConsumers()).isEqualTo(1);
+        assertThatNoBucketHasMoved();
+
+        test.pass(1_000);
+        test.pass(1_000);
+        assertThat(test.queue.ready()).isGreaterThan(100);
+        assertThat(verdict().neededConsumers()).isZero();
+    }
+
+    @Test
+    void aMessageThatHangsInOneThreadDoesNotCostItsMemberTheOtherBuckets() {
+        joinWorking("a");
+        joinWorking("b");
+        run(30, bad -> {});
+        assertThatNoBucketHasMoved();
+        assertThat(verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+    }
+
+    @Test
+    void aMessageThatIsRequeuedForEverMovesNoBuckets() {
+        joinWorking("a");
+        joinWorking("b");
+        run(30, test::requeue);
+        assertThatNoBucketHasMoved();
+    }
+
+    @Test
+    void aStalledMemberGetsNoBucketsFromOneThatLeaves() {
+        joinWorking("a");
+        QueueConsumer leaving = joinWorking("b");
+        join("stalled", new RecordingChannel());
+        run(30, test::acknowledge);
+        assertThat(snapshot().assignment().bucketsOf("stalled")).isZero();
+        assertThat(verdict().kind()).isEqualTo(Kind.SLOW_MEMBER);
+        assertThat(verdict().member()).isEqualTo("stalled");
+
+        test.queue.remove(leaving, test.now);
+        assertThat(snapshot().assignment().bucketsOf("a")).isEqualTo(256);
+    }
+
+    @Test
+    void aQueueWithoutConsumersNeedsOne() {
+        publish("k");
+        test.pass(1_000);
+        assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
+        assertThat(verdict().neededConsumers()).isEqualTo(1);
+    }
+
+    @Test
+    void theNeededConsumersNeverExceedTheBucketsWithWork() {
+        join("a", test.channel);
+        IntStream.range(0, 30_000).forEach(i -> publish("k" + i % 3));
+        for (int step = 0; step < 100; step++) {
+            test.pass(100);
+            test.channel.taken().forEach(test::acknowledge);
+        }
+        assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
+        assertThat(verdict().neededConsumers()).isEqualTo(3);
+    }
+
+    @Test
+    void anIdleQueueSetsNoTimer() {
+        joinWorking("a");
+        run(2, test::acknowledge);
+        test.pass(1_000);
+        test.pass(1_000);
+        assertThat(test.queue.nextDeadline()).isEqualTo(Long.MAX_VALUE);
+        assertThat(verdict()).isEqualTo(Verdict.IDLE);
+    }
+}

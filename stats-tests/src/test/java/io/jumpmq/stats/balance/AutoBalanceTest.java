@@ -1,0 +1,90 @@
+package io.jumpmq.stats.balance;
+
+import static io.jumpmq.stats.balance.Scenario.EVEN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.Verdict;
+import io.jumpmq.broker.queue.stats.Verdict.Kind;
+import org.junit.jupiter.api.Test;
+
+/** How {@code x-balance=auto} and the verdict respond to the consumers of a {@link Fleet}. The seed is 101, or {@code -Dseed}. */
+class AutoBalanceTest {
+    private static final long SEED = Long.getLong("seed", 101);
+    private static final int SHARE = Workload.BUCKETS / Fleet.CONSUMERS;
+
+    private static int bucketsOfTheFirst(Fleet fleet) {
+        return fleet.snapshot().assignment().bucketsOf(Fleet.id(0));
+    }
+
+    private static Verdict verdict(Scenario scenario, Balance balance) {
+        return new Fleet(scenario, balance, 20, SEED)
+                .runUntil(30)
+                .snapshot()
+                .figures()
+                .verdict();
+    }
+
+    @Test
+    void aStalledMemberLosesAllBucketsAndGetsItsShareBackSlowly() {
+        Fleet fleet = new Fleet(EVEN.withLoad(0.7), Balance.AUTO, 20, SEED).runUntil(10);
+        fleet.setSpeed(0, 0);
+        assertThat(bucketsOfTheFirst(fleet.runUntil(25))).isZero();
+        assertThat(bucketsOfTheFirst(fleet.runUntil(60))).isZero();
+        assertThat(fleet.snapshot().figures().verdict().member()).isEqualTo(Fleet.id(0));
+
+        fleet.setSpeed(0, 1);
+        assertThat(bucketsOfTheFirst(fleet.runUntil(110))).isLessThan(SHARE / 2);
+        assertThat(bucketsOfTheFirst(fleet.runUntil(270))).isBetween(SHARE * 8 / 10, SHARE * 11 / 10);
+    }
+
+    @Test
+    void slowThreadPoolsAreRelievedAlthoughAllMessagesWaitInTheirPrefetch() {
+        Scenario pools = EVEN.withThreads(8).withTwoSlowConsumers();
+        assertThat(new Fleet(pools, Balance.AUTO, 0, SEED).runUntil(150).p99(120, 150))
+                .isLessThan(2);
+    }
+
+    @Test
+    void unevenLoadMovesNothingWhileAllKeepUp() {
+        Fleet fleet = new Fleet(EVEN.withZipf(1.0).withLoad(0.3), Balance.AUTO, 20, SEED).runUntil(60);
+        assertThat(fleet.percentOfBucketsMoved()).isZero();
+    }
+
+    @Test
+    void aHalfLoadedQueueNeedsFewerConsumers() {
+        Verdict verdict = verdict(EVEN.withLoad(0.5), Balance.KEYS);
+        assertThat(verdict.kind()).isEqualTo(Kind.KEEPS_UP);
+        assertThat(verdict.neededConsumers()).isBetween(7, 8);
+    }
+
+    @Test
+    void threadPoolsThatKeepUpNeedNoMoreConsumers() {
+        assertThat(verdict(EVEN.withThreads(8), Balance.KEYS).neededConsumers()).isLessThanOrEqualTo(Fleet.CONSUMERS);
+    }
+
+    @Test
+    void anOverloadedQueueNeedsMoreConsumersWithAnyBalance() {
+        for (Balance balance : Balance.values()) {
+            Verdict verdict = verdict(EVEN.withLoad(1.3), balance);
+            assertThat(verdict.kind()).as(balance.text()).isEqualTo(Kind.NEEDS_CONSUMERS);
+            assertThat(verdict.neededConsumers()).as(balance.text()).isBetween(17, 22);
+        }
+    }
+
+    @Test
+    void aSlowMemberIsNamed() {
+        Verdict verdict = verdict(EVEN.withLoad(0.6).withTwoSlowConsumers(), Balance.KEYS);
+        assertThat(verdict.kind()).isEqualTo(Kind.SLOW_MEMBER);
+        assertThat(verdict.member()).isIn(Fleet.id(0), Fleet.id(1));
+    }
+
+    @Test
+    void aKeyThatNoConsumerCanServeIsTooHotWithAnyBalance() {
+        for (Balance balance : Balance.values()) {
+            Verdict verdict = verdict(EVEN.withZipf(1.3).withLoad(0.5), balance);
+            assertThat(verdict.kind()).as(balance.text()).isEqualTo(Kind.HOT_KEY);
+            assertThat(verdict.neededConsumers()).as(balance.text()).isLessThan(Fleet.CONSUMERS);
+        }
+    }
+}

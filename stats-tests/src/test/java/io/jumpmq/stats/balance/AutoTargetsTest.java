@@ -1,0 +1,123 @@
+package io.jumpmq.stats.balance;
+
+import static io.jumpmq.stats.balance.Scenario.EVEN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.settings.Balance;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The targets of {@code x-balance=auto}, and its figures in docs/hot-keys.md. Each is the worst of its seeds, and is
+ * written to {@code target/balance/}.
+ */
+class AutoTargetsTest {
+    private static final Path FOLDER = Path.of("target", "balance");
+
+    /** The rule was tuned on seeds below 100. */
+    private static final long FIRST_SEED = 101;
+
+    private static final int SEEDS = Integer.getInteger("balance.seeds", 1);
+    private static final int SETTLED = 120;
+    private static final int END = 300;
+    private static final double ANY = Double.POSITIVE_INFINITY;
+    private static final Map<String, String> FIGURES = new TreeMap<>();
+
+    /** A scenario, and the limits of its p99 latency in seconds, of the moves in percent, and of its utilisation. */
+    @SuppressWarnings("ImmutableEnumChecker") // A scenario is immutable.
+    enum Case {
+        ZIPF_08(EVEN.withZipf(0.8), 2, ANY, 0),
+        ZIPF_10(EVEN.withZipf(1.0), 2, ANY, 0),
+        SLOW(EVEN.withTwoSlowConsumers(), 2, ANY, 0),
+        SLOW_AND_ZIPF_08(EVEN.withZipf(0.8).withTwoSlowConsumers(), 2, ANY, 0),
+        SLOW_AND_ZIPF_10(EVEN.withZipf(1.0).withTwoSlowConsumers(), 2, ANY, 0),
+        COSTLY(EVEN.withCostlyBuckets(), 3, 50, 0),
+        HALF_LOADED(EVEN.withLoad(0.5), ANY, 0, 0),
+        HALF_LOADED_ZIPF_08(EVEN.withZipf(0.8).withLoad(0.5), ANY, 0, 0),
+        OVERLOADED(EVEN.withLoad(1.3), ANY, 20, 0.95),
+        OVERLOADED_ZIPF_08(EVEN.withZipf(0.8).withLoad(1.3), ANY, 20, 0.95);
+
+        private final Scenario scenario;
+        private final double maxP99;
+        private final double maxMoved;
+        private final double minUtilisation;
+
+        Case(Scenario scenario, double maxP99, double maxMoved, double minUtilisation) {
+            this.scenario = scenario;
+            this.maxP99 = maxP99;
+            this.maxMoved = maxMoved;
+            this.minUtilisation = minUtilisation;
+        }
+    }
+
+    @AfterAll
+    static void report() throws IOException {
+        write("auto.txt", String.join("", FIGURES.values()));
+    }
+
+    private static void write(String name, String text) throws IOException {
+        Files.createDirectories(FOLDER);
+        Files.writeString(FOLDER.resolve(name), text);
+    }
+
+    private static void check(Case row, int prefetch) {
+        String name = String.format(Locale.ROOT, "%s, prefetch %3d", row, prefetch);
+        double p99 = 0;
+        double moved = 0;
+        double utilisation = 1;
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            Fleet fleet = new Fleet(row.scenario, Balance.AUTO, prefetch, seed).runUntil(END);
+            p99 = Math.max(p99, fleet.p99(SETTLED, END));
+            moved = Math.max(moved, fleet.percentOfBucketsMoved());
+            utilisation = Math.min(utilisation, fleet.utilisation());
+            String figures = String.format(
+                    Locale.ROOT, "%s: p99 %.2f s, %.1f %% moved, utilisation %.3f%n", name, p99, moved, utilisation);
+            FIGURES.put(name, figures);
+            assertThat(p99 <= row.maxP99 && moved <= row.maxMoved && utilisation >= row.minUtilisation)
+                    .as("seed %d, %s", seed, figures)
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void hotKeysAndSlowConsumersTogetherMeetTheirTarget() {
+        check(Case.SLOW_AND_ZIPF_10, 250);
+    }
+
+    @Test
+    void costlyBucketsMeetTheirTarget() {
+        check(Case.COSTLY, 20);
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource
+    void everyCaseMeetsItsTargetWithEveryPrefetch(Case row) {
+        IntStream.of(1, 20, 250).forEach(prefetch -> check(row, prefetch));
+    }
+
+    @Tag("slow")
+    @Test
+    void fixedOwnersFallBehindWhereAutoDoesNot() throws IOException {
+        Map<Case, String> labels =
+                Map.of(Case.ZIPF_10, "Zipf 1.0", Case.SLOW, "Two slow consumers", Case.COSTLY, "Costly keys");
+        LatencyChart chart = new LatencyChart(END);
+        new TreeMap<>(labels).forEach((row, label) -> {
+            Fleet fixed = new Fleet(row.scenario, Balance.KEYS, 20, FIRST_SEED).runUntil(END);
+            Fleet auto = new Fleet(row.scenario, Balance.AUTO, 20, FIRST_SEED).runUntil(END);
+            assertThat(fixed.p99(SETTLED, END)).as(label).isGreaterThan(auto.p99(SETTLED, END));
+            chart.add(label, fixed, auto);
+        });
+        write("auto.svg", chart.svg());
+    }
+}

@@ -1,0 +1,262 @@
+package io.jumpmq.stats.balance;
+
+import static io.jumpmq.stats.balance.Workload.BUCKETS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.VolatileLog;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.DeduplicationSettings;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.ring.hash.ElasticHash;
+import io.jumpmq.session.amqp091.BasicFormat;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+
+/**
+ * The broker's real elastic queue with 12 simulated consumers. 500 messages a second arrive at random, and their work is
+ * exponentially distributed. Times are in milliseconds since the start.
+ */
+final class Fleet {
+    static final int CONSUMERS = 12;
+
+    private static final int PER_SECOND = 500;
+    private static final int REVIEW_MILLIS = 2_000;
+    private static final double COSTLY = 20;
+    private static final Message[] MESSAGES = oneMessageForEachBucket();
+
+    private record Job(Worker worker, Delivery delivery, double startMillis, double endMillis) {}
+
+    private final class Worker implements ConsumerEndpoint {
+        final ArrayDeque<Delivery> prefetched = new ArrayDeque<>();
+        final QueueConsumer consumer;
+        double speed;
+        int working;
+
+        Worker(String id, int prefetch, double speed) {
+            this.speed = speed;
+            this.consumer = new QueueConsumer(
+                    this, new Subscription(id, false, false, prefetch, false, 0, new MemberOptions(id, 1, 0)));
+        }
+
+        void work() {
+            while (speed > 0 && working < scenario.threads() && !prefetched.isEmpty()) {
+                Delivery delivery = prefetched.remove();
+                double millis = random.nextExponential() * unitMillis * costs[delivery.bucket()] / speed;
+                running.add(new Job(this, delivery, now, now + millis));
+                working++;
+            }
+        }
+
+        @Override
+        public void deliver(QueueConsumer receiver, Delivery delivery) {
+            prefetched.add(delivery);
+            work();
+        }
+
+        @Override
+        public void cancelled(QueueConsumer receiver) {}
+
+        @Override
+        public void wantsCredit(QueueConsumer receiver) {}
+
+        @Override
+        public void creditReturned(QueueConsumer receiver, int count) {}
+    }
+
+    private static final class NoOutput implements QueueOutput {
+        @Override
+        public Route route(QueueEntry entry) {
+            throw new AssertionError("no message dies here");
+        }
+
+        @Override
+        public void unused(UnusedReason reason) {}
+    }
+
+    private final Scenario scenario;
+    private final SplittableRandom random;
+    private final Workload workload;
+    private final double[] costs = new double[BUCKETS];
+    private final double unitMillis;
+    private final MessageQueue queue;
+    private final List<Worker> workers = new ArrayList<>();
+    private final PriorityQueue<Job> running = new PriorityQueue<>(Comparator.comparingDouble(Job::endMillis));
+    private final long[] lastPositions = new long[BUCKETS];
+
+    // By position: when a message arrived, and when it was acknowledged, which is infinite until then.
+    private double[] arrivals = new double[1 << 18];
+    private double[] completions = new double[1 << 18];
+    private int published;
+
+    private double now;
+    private double nextArrival;
+    private double nextReview = REVIEW_MILLIS;
+    private double busyMillis;
+
+    Fleet(Scenario scenario, Balance balance, int prefetch, long seed) {
+        this.scenario = scenario;
+        this.random = new SplittableRandom(-seed);
+        this.workload = Workload.zipf(scenario.zipf(), seed);
+        this.queue = new MessageQueue("q", settings(balance), new NoOutput(), VolatileLog.INSTANCE, 0);
+        Arrays.setAll(costs, bucket -> random.nextDouble() < scenario.costlyShare() ? COSTLY : 1);
+        Arrays.fill(lastPositions, -1);
+        for (int number = 0; number < CONSUMERS; number++) {
+            Worker worker = new Worker(id(number), prefetch, number < scenario.slowConsumers() ? 1.0 / 3 : 1);
+            workers.add(worker);
+            queue.join(worker.consumer, 0);
+        }
+        queue.tick(0);
+        double meanCost = IntStream.range(0, BUCKETS)
+                .mapToDouble(bucket -> workload.share(bucket) * costs[bucket])
+                .sum();
+        this.unitMillis = 1_000 * scenario.load() * capacity() / PER_SECOND / meanCost;
+    }
+
+    static String id(int consumer) {
+        return "m" + consumer;
+    }
+
+    private static QueueSettings settings(Balance balance) {
+        OptionalLong none = OptionalLong.empty();
+        return new QueueSettings(
+                false,
+                false,
+                false,
+                none,
+                none,
+                none,
+                none,
+                QueueSettings.Overflow.DROP_HEAD,
+                null,
+                null,
+                false,
+                0,
+                OptionalInt.empty(),
+                false,
+                none,
+                new ElasticSettings(BUCKETS, null, null, 1, 0, 0, Map.of(), balance),
+                RetrySettings.NONE,
+                DeduplicationSettings.NONE);
+    }
+
+    private static Message[] oneMessageForEachBucket() {
+        Message[] messages = new Message[BUCKETS];
+        for (int number = 0, found = 0; found < BUCKETS; number++) {
+            byte[] key = ("key-" + number).getBytes(UTF_8);
+            int bucket = ElasticHash.bucket(key, BUCKETS);
+            if (messages[bucket] == null) {
+                messages[bucket] = new Message("", key, BasicFormat.INSTANCE.header(new byte[2]), new byte[0]);
+                found++;
+            }
+        }
+        return messages;
+    }
+
+    private double capacity() {
+        return scenario.threads()
+                * workers.stream().mapToDouble(worker -> worker.speed).sum();
+    }
+
+    /** With the speed 0, a consumer starts no further message. */
+    void setSpeed(int consumer, double speed) {
+        workers.get(consumer).speed = speed;
+        workers.get(consumer).work();
+    }
+
+    Fleet runUntil(int second) {
+        double end = 1_000.0 * second;
+        while (now < end) {
+            double completion = running.isEmpty() ? end : running.element().endMillis();
+            double timer = Math.max(now, (double) queue.nextDeadline());
+            now = Math.min(Math.min(Math.min(nextArrival, completion), Math.min(timer, nextReview)), end);
+            if (now == timer) {
+                queue.tick((long) now);
+            } else if (now == nextReview) {
+                queue.reviewConsumers((long) now);
+                nextReview += REVIEW_MILLIS;
+            } else if (now == nextArrival) {
+                publish();
+            } else if (now < end) {
+                complete(running.remove());
+            }
+        }
+        return this;
+    }
+
+    private void publish() {
+        if (published == arrivals.length) {
+            arrivals = Arrays.copyOf(arrivals, 2 * published);
+            completions = Arrays.copyOf(completions, 2 * published);
+        }
+        arrivals[published] = now;
+        completions[published++] = Double.POSITIVE_INFINITY;
+        queue.publish(MESSAGES[workload.draw(random)], null, (long) now);
+        nextArrival += random.nextExponential() * 1_000 / PER_SECOND;
+    }
+
+    private void complete(Job job) {
+        Delivery delivery = job.delivery();
+        if (delivery.position() <= lastPositions[delivery.bucket()]) {
+            throw new AssertionError("bucket " + delivery.bucket() + " is out of order at " + now + " ms");
+        }
+        lastPositions[delivery.bucket()] = delivery.position();
+        completions[(int) delivery.position()] = now;
+        Worker worker = job.worker();
+        busyMillis += worker.speed * (now - job.startMillis());
+        worker.working--;
+        worker.work();
+        queue.written(worker.consumer, delivery.message().footprint(), (long) now);
+        queue.acknowledge(delivery, (long) now);
+    }
+
+    /**
+     * The 99th percentile, in seconds, of the time from arrival to acknowledgement. It covers the messages that were in
+     * the queue at some time in the period; one that is still there counts with its age.
+     */
+    double p99(int fromSecond, int toSecond) {
+        double from = 1_000.0 * fromSecond;
+        double to = 1_000.0 * toSecond;
+        double[] latencies = IntStream.range(0, published)
+                .filter(position -> arrivals[position] < to && completions[position] >= from)
+                .mapToDouble(position -> Math.min(to, completions[position]) - arrivals[position])
+                .sorted()
+                .toArray();
+        return latencies[latencies.length * 99 / 100] / 1_000;
+    }
+
+    /** The share of the consumers' capacity that they have used so far. */
+    double utilisation() {
+        return busyMillis / now / capacity();
+    }
+
+    /** A bucket that moves twice counts twice. */
+    double percentOfBucketsMoved() {
+        return 100.0 * snapshot().figures().bucketsMoved() / BUCKETS;
+    }
+
+    ElasticSnapshot snapshot() {
+        return queue.statistics().snapshot((long) now);
+    }
+}
