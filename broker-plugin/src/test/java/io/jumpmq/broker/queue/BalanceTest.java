@@ -71,6 +71,50 @@ class BalanceTest {
     }
 
     @Test
+    void aFreeBucketGoesToTheConsumerWithTheFewestUnsettledDeliveries() {
+        QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 1));
+        test.consume("busy", 0);
+        List.of("x", "y").forEach(key -> test.publish(Letter.of(key).key(key)));
+        test.consume("idle", 0);
+        test.channel.heard();
+        List.of("a", "b").forEach(key -> test.publish(Letter.of(key).key(key)));
+        assertThat(test.channel.heard()).containsExactly("idle: a", "idle: b");
+    }
+
+    @Test
+    void aFreeBucketAvoidsAnIdleConsumerThatIsSlow() {
+        QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 1));
+        test.consume("fast", 0);
+        test.consume("slow", 0);
+        for (int millis : new int[] {1, 250}) {
+            test.publish("1");
+            test.pass(millis);
+            test.channel.taken().forEach(test::acknowledge);
+        }
+        test.queue.reviewConsumers(test.now);
+        test.channel.heard();
+        for (int i = 0; i < 3; i++) {
+            test.publish("2");
+            assertThat(test.channel.heard()).containsExactly("fast: 2");
+            test.channel.taken().forEach(test::acknowledge);
+        }
+    }
+
+    @Test
+    void aKeyThatTurnsHotIsListedWithItsRecentShare() {
+        QueueUnderTest test = new QueueUnderTest(rules(Balance.KEYS, 1));
+        for (int i = 0; i < 100_000; i++, test.now += i % 4 / 3) {
+            test.publish(Letter.of("").key("k" + i));
+        }
+        for (int i = 0; i < 30_000; i++, test.now += 2) {
+            test.publish(Letter.of("").key(i % 2 == 0 ? "hot" : "k" + i));
+        }
+        assertThat(test.queue.statistics().snapshot(test.now).load().hotKeys())
+                .singleElement()
+                .satisfies(hot -> assertThat(hot.share()).isBetween(0.35, 0.51));
+    }
+
+    @Test
     void idleConsumersTakeTurnsWithOneKey() {
         QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 1));
         test.consume("a", 0);

@@ -28,10 +28,14 @@ public final class ElasticMembers implements Dispatcher {
     /** The members' counts of deliveries are halved after so many for each member. */
     private static final int FADE_DELIVERIES = 1_024;
 
+    /** The pool compares at most so many consumers for one delivery. The next delivery goes on with the others. */
+    private static final int MAX_COMPARED = 64;
+
     final Roster roster;
 
     /** Null until a consumer asks for them. */
-    @Nullable AssignmentHeaders headers;
+    @Nullable
+    AssignmentHeaders headers;
 
     private final AssignmentNumbers numbers;
     private final Buckets buckets;
@@ -162,16 +166,45 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /** The consumer that is next for the lines of a member or of the pool; null if none has capacity. */
-    @Nullable QueueConsumer withCapacity(ElasticMember owner) {
+    @Nullable
+    QueueConsumer withCapacity(ElasticMember owner) {
         if (owner != buckets.pool) {
             return owner.active != null && hasCapacity(owner.active) ? owner.active : null;
         }
+        QueueConsumer first = firstWithCapacity();
+        QueueConsumer best = first;
+        QueueConsumer consumer = first;
+        for (int compared = 1;
+                best != null && consumer != null && burden(best) > 0 && compared < MAX_COMPARED;
+                compared++) {
+            sendToEnd(consumer);
+            consumer = firstWithCapacity();
+            if (consumer == null || consumer == first) {
+                break;
+            }
+            best = burden(consumer) < burden(best) ? consumer : best;
+        }
+        return best;
+    }
+
+    /** The consumer whose turn it is, among those of the highest priority that have capacity. */
+    private @Nullable QueueConsumer firstWithCapacity() {
         QueueConsumer consumer = turns.first();
         while (consumer != null && !hasCapacity(consumer)) {
             turns.leave(consumer);
             consumer = turns.first();
         }
         return consumer;
+    }
+
+    /** The pool prefers the consumer with the fewest unsettled deliveries, and among those one that is not slow. */
+    private static long burden(QueueConsumer consumer) {
+        return 2L * consumer.unacknowledged() + (Objects.requireNonNull(ElasticMember.of(consumer)).isSlow ? 1 : 0);
+    }
+
+    private void sendToEnd(QueueConsumer consumer) {
+        turns.leave(consumer);
+        turns.join(consumer);
     }
 
     private boolean hasCapacity(QueueConsumer consumer) {
@@ -186,8 +219,7 @@ public final class ElasticMembers implements Dispatcher {
     @Override
     public void served(QueueConsumer consumer) {
         if (buckets.isFree()) {
-            turns.leave(consumer);
-            turns.join(consumer);
+            sendToEnd(consumer);
             Objects.requireNonNull(ElasticMember.of(consumer)).delivered++;
             if (++deliveriesSinceFade >= FADE_DELIVERIES * byId.size()) {
                 deliveriesSinceFade = 0;
@@ -202,7 +234,7 @@ public final class ElasticMembers implements Dispatcher {
         if (consumer != null && member != null) {
             buckets.wake(member);
             if (buckets.isFree()) {
-                turns.join(consumer);
+                sendToEnd(consumer);
                 buckets.wake(buckets.pool);
             }
         }
@@ -236,7 +268,8 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /** Null unless it is present. */
-    @Nullable ElasticMember find(String id) {
+    @Nullable
+    ElasticMember find(String id) {
         return byId.get(id);
     }
 

@@ -11,6 +11,8 @@ import io.jumpmq.ring.hash.ElasticHash;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Finds each published message's bucket, samples the keys, and notices when one bucket gets nearly all. */
 public final class KeySpread {
@@ -27,8 +29,14 @@ public final class KeySpread {
     /** Enough to find a key with {@link #HOT_SHARE}; with more, a new hot key would show later. */
     private static final int HOT_KEY_SAMPLES = 4_096;
 
+    /** A bucket's share has changed if it differs by this part, beyond {@link #HOT_SHARE} and three standard errors. */
+    private static final double CHANGE = 0.25;
+
     /** A key's bucket serves as its hash. */
-    private final HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
+    private HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
+
+    /** The buckets' shares soon after the sample began; null until they are known. */
+    private @Nullable Traffic sampledTraffic;
 
     private final int buckets;
     private final MessageKeys source;
@@ -61,6 +69,25 @@ public final class KeySpread {
             sample.see(bytes, bucket);
         }
         return bucket;
+    }
+
+    /**
+     * A round of traffic has ended. If a bucket's share has changed, the sample starts again, so that the hot keys describe
+     * the same recent messages as the loads.
+     */
+    void measured(Traffic traffic) {
+        Traffic before = sampledTraffic;
+        if (before == null) {
+            sampledTraffic = traffic;
+        } else if (IntStream.range(0, buckets).anyMatch(bucket -> hasChanged(bucket, before, traffic))) {
+            sample = new HotKeys(HOT_KEY_SAMPLES);
+            sampledTraffic = traffic;
+        }
+    }
+
+    private static boolean hasChanged(int bucket, Traffic before, Traffic now) {
+        double noise = HOT_SHARE + 3 * now.error(bucket);
+        return Math.abs(now.share(bucket) - before.share(bucket)) > noise + CHANGE * before.share(bucket);
     }
 
     /** The hottest first. A key's share is capped by its bucket's, which is exact and shows sooner that it fell. */
