@@ -26,6 +26,12 @@ final class ElasticReport {
                 queue.path("bucket_count").asInt(),
                 printable(queue.path("hash_on").asText()),
                 queue.path("balance").asText("keys")));
+        if (queue.has("verdict")) {
+            JsonNode verdict = queue.path("verdict");
+            String sentences = verdict.path("summary").asText() + " "
+                    + verdict.path("advice").asText();
+            text.append(printable(sentences.strip()) + "\n");
+        }
         if (queue.path("skewed").asBoolean()) {
             text.append("WARNING: nearly all messages fall into one bucket, so one consumer gets them all."
                     + " Check that publishers set the key.\n");

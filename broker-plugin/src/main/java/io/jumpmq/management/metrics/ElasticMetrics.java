@@ -37,6 +37,11 @@ final class ElasticMetrics {
         }
         String[] labels = {"vhost", queue.vhost(), "queue", queue.name()};
         families.gauge("elastic_members", "Members, with those in their grace period", figures.members(), labels);
+        families.gauge(
+                "elastic_needed_consumers",
+                "Consumers that the queue needs, without parked keys and at most its buckets with work",
+                figures.verdict().neededConsumers(),
+                labels);
         families.counter(
                 "elastic_buckets_moved",
                 "Buckets that went from one member to another",

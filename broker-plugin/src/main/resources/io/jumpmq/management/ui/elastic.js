@@ -14,7 +14,8 @@ const MOST_ROWS = 200;
 const MOST_HAND_OVERS = 10;
 const UNAVAILABLE = 503;
 const BALANCES = {
-    keys: "Balance: keys. If loads stay uneven, set the policy key balance to load or free.",
+    keys: "Balance: keys. If loads stay uneven, set the policy key balance to auto.",
+    auto: "Balance: auto. Buckets move away from a member that falls behind.",
     load: "Balance: load. Buckets move until the loads follow the weights.",
     free: "Balance: free. Buckets have no owners, and faster consumers take more.",
 };
@@ -31,6 +32,14 @@ function asRing({ members, bucket_count }) {
         destinations: owners.map(asDestination),
         buckets: owners.map((member, index) => [index, member.buckets]),
     };
+}
+
+/** A leader of an earlier release gives no verdict. */
+function verdictBanner({ verdict }) {
+    if (verdict?.kind === "keeps_up") {
+        return h("p", { class: "banner", "data-key": "verdict" }, verdict.summary);
+    }
+    return verdict && warning("verdict", h("bdi", null, verdict.summary), verdict.advice);
 }
 
 function skewWarning({ skewed, hash_on, messages_without_key }) {
@@ -104,6 +113,7 @@ export class ElasticMembers {
         }
         patch(
             this.banner,
+            verdictBanner(this.#queue),
             skewWarning(this.#queue) || hotKeyWarning(this.#queue),
             this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text)),
         );

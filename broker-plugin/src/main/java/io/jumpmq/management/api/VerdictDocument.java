@@ -1,0 +1,66 @@
+package io.jumpmq.management.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.Verdict;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** An elastic queue's {@link Verdict} as a document. The page and the command line both show its two sentences. */
+final class VerdictDocument {
+    private VerdictDocument() {}
+
+    static Map<String, @Nullable Object> of(ElasticSnapshot now) {
+        Verdict verdict = now.figures().verdict();
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("kind", verdict.kind().text());
+        map.put("summary", summary(verdict, now));
+        map.put("advice", advice(verdict, now.load().balance()));
+        map.put("needed_consumers", verdict.neededConsumers());
+        map.put("lag_milliseconds", verdict.lagMillis());
+        map.put("member", verdict.member());
+        map.put("bucket", verdict.bucket() < 0 ? null : verdict.bucket());
+        return map;
+    }
+
+    private static String summary(Verdict verdict, ElasticSnapshot now) {
+        return switch (verdict.kind()) {
+            case KEEPS_UP -> "The queue keeps up.";
+            case HOT_KEY -> hotKey(verdict, now) + " is too hot for member '" + verdict.member() + "'.";
+            case SLOW_MEMBER -> "Member '" + verdict.member() + "' is too slow for its keys.";
+            case STUCK_KEYS -> "Some keys are stuck.";
+            case NEEDS_CONSUMERS ->
+                "The queue needs about " + verdict.neededConsumers()
+                        + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
+        };
+    }
+
+    /** The key has no name until the sample has found it, or if the user may not read it. */
+    private static String hotKey(Verdict verdict, ElasticSnapshot now) {
+        return now.load().hotKeys().stream()
+                .filter(hot -> hot.bucket() == verdict.bucket())
+                .map(HotKey::key)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .map(key -> "The key '" + new String(key, UTF_8) + "'")
+                .orElse("A key in bucket " + verdict.bucket());
+    }
+
+    private static String advice(Verdict verdict, Balance balance) {
+        String lag = String.format(Locale.ROOT, "The oldest message has waited %.1f s. ", verdict.lagMillis() / 1000.0);
+        String useAuto = balance == Balance.AUTO ? "" : ", or set the policy key balance to auto";
+        return switch (verdict.kind()) {
+            case KEEPS_UP -> "";
+            case HOT_KEY -> lag + "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
+            case SLOW_MEMBER -> lag + "Check its consumer" + useAuto + ".";
+            case STUCK_KEYS -> "The other keys keep up. 'jumpmq queues stuck' lists the stuck ones.";
+            case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
+        };
+    }
+}
