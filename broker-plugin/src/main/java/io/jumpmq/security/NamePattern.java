@@ -15,9 +15,6 @@ public final class NamePattern {
     /** Characters looked at for one name, again and again. It bounds patterns such as {@code (a+)+b}; some milliseconds. */
     private static final int MAX_STEPS = 1_000_000;
 
-    /** For all names of a list: about a second. */
-    private static final long MAX_SCAN_STEPS = 200L * MAX_STEPS;
-
     private static final int SHOWN = 40;
 
     private final String text;
@@ -83,35 +80,8 @@ public final class NamePattern {
      * @throws TooCostlyException when that has no answer within a million steps
      */
     public boolean search(String name) throws TooCostlyException {
-        return search(new Steps(name));
-    }
-
-    /** Begins to search a list of names. */
-    public Scan scan() {
-        return new Scan();
-    }
-
-    /** Searches many names, with a limit for all of them together. */
-    public final class Scan {
-        private long left = MAX_SCAN_STEPS;
-
-        private Scan() {}
-
-        /** As {@link NamePattern#search(String)}. */
-        public boolean search(String name) throws TooCostlyException {
-            Steps steps = new Steps(name);
-            boolean fits = NamePattern.this.search(steps);
-            left -= MAX_STEPS - steps.left;
-            if (left < 0) {
-                throw new TooCostlyException(NamePattern.this);
-            }
-            return fits;
-        }
-    }
-
-    private boolean search(Steps name) throws TooCostlyException {
         try {
-            return pattern.matcher(name).find();
+            return pattern.matcher(new Steps(name)).find();
         } catch (NoMoreStepsException | StackOverflowError e) {
             throw new TooCostlyException(this);
         }

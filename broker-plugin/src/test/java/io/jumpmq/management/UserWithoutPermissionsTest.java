@@ -124,11 +124,11 @@ class UserWithoutPermissionsTest {
     void theWorkForAListIsLimited() {
         nobody.get("queues?columns=" + "a,".repeat(5_000)).expect(400);
         nobody.get("queues?sort=" + "a.".repeat(5_000)).expect(400);
-        String costlyForAll = Api.encoded(".?".repeat(24) + "!");
+        String costlyForAll = Api.encoded(".?".repeat(38) + "!");
         assertThat(nobody.get("queues?use_regex=true&name=" + costlyForAll)
                         .expect(400)
                         .text())
-                .contains("takes too long");
+                .contains("too long to match all names");
     }
 
     @Test

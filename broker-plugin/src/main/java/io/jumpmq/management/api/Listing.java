@@ -4,6 +4,8 @@ import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.security.NamePattern;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -13,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
@@ -40,6 +43,9 @@ final class Listing {
     private static final int MAX_SORT_CHARACTERS = 255;
 
     private static final int MAX_COLUMNS_CHARACTERS = 4_096;
+
+    /** The processor time for a regular expression. {@link NamePattern} limits only the work for one name. */
+    private static final long MAX_FILTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private Listing() {}
 
@@ -247,10 +253,15 @@ final class Listing {
         }
         if ("true".equals(call.query("use_regex"))) {
             try {
-                NamePattern.Scan scan = NamePattern.ofAnyCase(name).scan();
+                NamePattern pattern = NamePattern.ofAnyCase(name);
+                ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+                long deadline = threads.getCurrentThreadCpuTime() + MAX_FILTER_NANOS;
                 return text -> {
+                    if (threads.getCurrentThreadCpuTime() > deadline) {
+                        throw HttpError.badRequest("the pattern takes too long to match all names: simplify it");
+                    }
                     try {
-                        return scan.search(text);
+                        return pattern.search(text);
                     } catch (NamePattern.TooCostlyException e) {
                         throw HttpError.badRequest(String.valueOf(e.getMessage()));
                     }
