@@ -128,12 +128,11 @@ class FailedFlushTest {
     }
 
     @Test
-    void aDirectoryThatCannotBeFlushedInTheBackgroundEndsTheStore() {
-        replica.disk.plan(Call.CREATE, 0, Fault.LATE_ERROR, false);
-        for (long position = 0; !replica.disk.hasFired(); position++) {
-            put(position, 10_000);
-        }
+    void aDirectoryThatCannotBeFlushedInTheBackgroundEndsAnIdleStore() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        disk.plan(Call.CREATE, 1, Fault.LATE_ERROR, false); // The second segment is prepared in the background.
 
-        assertThat(replica.store.isBroken()).isTrue();
+        assertThat(new SteppedReplica(new SimulatedDisk(), disk).store.isBroken())
+                .isTrue();
     }
 }
