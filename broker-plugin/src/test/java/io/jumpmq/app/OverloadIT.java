@@ -154,7 +154,7 @@ class OverloadIT {
     @Test
     void halvesOfFrames() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
-            attack(500, out -> {
+            attack(1_000, out -> {
                 announce(out, 1, FRAME_BYTES);
                 out.writeByte(FrameReader.BODY)
                         .writeShort(1)

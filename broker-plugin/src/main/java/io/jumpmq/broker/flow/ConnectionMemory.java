@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
  *   <li>Complete messages that wait for an alarm to end may take half of it.
  * </ul>
  *
- * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of it. So buffers alone cannot sustain the
- * memory alarm, which would keep open transactions from ever being committed.
+ * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of what message ids leave of it. So buffers
+ * cannot sustain the memory alarm, which would keep open transactions from ever being committed.
  */
 public final class ConnectionMemory {
     private static final int INPUT_STALL_SECONDS = 10;
@@ -24,15 +24,17 @@ public final class ConnectionMemory {
 
     private final long limitBytes;
     private final MemoryBudget all;
+    private final IdMemory ids;
     private final Signal releases = new Signal();
     private final BufferPool input;
     private final BufferPool output;
     private final AtomicLong countedBytes = new AtomicLong();
     private final AtomicLong parkedBytes = new AtomicLong();
 
-    ConnectionMemory(long limitBytes, MemoryBudget all) {
+    ConnectionMemory(long limitBytes, MemoryBudget all, IdMemory ids) {
         this.limitBytes = Math.min(limitBytes, Long.MAX_VALUE / 8);
         this.all = all;
+        this.ids = ids;
         this.input = pool(new Input(), 2 * this.limitBytes, INPUT_STALL_SECONDS);
         this.output = pool(new Output(), this.limitBytes, OUTPUT_STALL_SECONDS);
     }
@@ -88,7 +90,7 @@ public final class ConnectionMemory {
     }
 
     private long bytesToCount() {
-        return Math.min(heldBytes(), all.limitBytes() / 4 * 3);
+        return Math.min(heldBytes(), Math.max(0, all.limitBytes() - ids.heldBytes()) / 4 * 3);
     }
 
     /** Whether there is memory for more {@linkplain #park parked} messages. Any thread. */

@@ -78,7 +78,7 @@ public final class MemoryBudget {
         this.limitBytes = limitBytes;
         this.spent = limitBytes == 0;
         this.onSpent = onSpent;
-        this.connections = new ConnectionMemory(connectionBytes, this);
+        this.connections = new ConnectionMemory(connectionBytes, this, ids);
         this.keepBytes = keepBytes(0, limitBytes);
         ids.follow(limitBytes);
     }

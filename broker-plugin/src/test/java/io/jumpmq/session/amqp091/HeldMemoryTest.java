@@ -193,6 +193,15 @@ class HeldMemoryTest {
     }
 
     @Test
+    void buffersAndMessageIdsTogetherRaiseNoAlarm() {
+        broker.broker().memory().limit(LIMIT_BYTES / 2);
+        broker.broker().memory().resizeIds(0, LIMIT_BYTES / 4);
+        beginUploads(5, 15);
+        assertThat(memory.heldBytes()).isGreaterThan(LIMIT_BYTES / 2);
+        assertThat(broker.broker().memory().isSpent()).isFalse();
+    }
+
+    @Test
     void uploadsThatFinishDuringAnAlarmAreBounded() {
         Map<SteppedClient, Integer> left = framesLeft(beginUploads(30, 30), 29);
         broker.broker().memory().limit(0);
