@@ -61,7 +61,8 @@ final class QueueStory extends Story {
         final int channel;
         final NavigableMap<Long, Message> held = new TreeMap<>();
 
-        @Nullable Consumer consumer;
+        @Nullable
+        Consumer consumer;
 
         Worker(int channel) {
             this.channel = channel;
@@ -468,6 +469,10 @@ final class QueueStory extends Story {
         }
         node.settle();
         client.listen();
+        if (node.vhost().queue(QUEUE) != null
+                && figures().heldBytes() < figures().unacknowledgedBytes()) {
+            counts.add("steps with released bodies");
+        }
         if (mayLackMemory()) { // Releasing memory must wake the queue.
             node.broker().memory().limit(AMPLE_MEMORY);
             node.settle();

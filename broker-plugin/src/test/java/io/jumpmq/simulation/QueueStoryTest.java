@@ -30,7 +30,7 @@ class QueueStoryTest {
 
     /** Only a run of 100 seeds or more is sure to reach these. */
     private static final List<String> RARE_EVENTS = List.of(
-            "steps with waiting dead letters", "dead letters that wait across a restart", "gets without memory");
+            "steps with waiting dead letters", "dead letters that wait across a restart", "steps with released bodies");
 
     @Test
     void aQueueWithAnyMixOfFeaturesBehavesLikeTheModel() {
