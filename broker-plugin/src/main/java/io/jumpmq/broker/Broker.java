@@ -3,7 +3,9 @@ package io.jumpmq.broker;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
@@ -230,6 +232,11 @@ public final class Broker {
         @Override
         public void queueLostKeys(QueueRecord queue) {
             queues.lostKeys(queue);
+        }
+
+        @Override
+        public void ringChanging(VirtualHost vhost, ExchangeRecord ring) {
+            queues.ringChanging(vhost, ring);
         }
 
         @Override

@@ -1,11 +1,16 @@
 package io.jumpmq.cluster;
 
 import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.KeyOperations.Action;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Story;
 import java.io.IOException;
@@ -19,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * One seed's story of an ordered ring on three whole brokers. Its weights change while clients of all nodes publish,
- * consume and requeue, and nodes crash, lag and are partitioned. In the end every confirmed message must have been
+ * consume and requeue, keys are delayed and paused, and nodes crash, lag and are partitioned. In the end every confirmed message must have been
  * processed, for the first time, after all earlier ones of its channel and key, and no queue may still wait.
  */
 final class OrderedRingStory extends Story {
@@ -65,6 +70,7 @@ final class OrderedRingStory extends Story {
         slowQueue = "";
         cluster.await("all messages are processed, and all gates are open", () -> {
             consume();
+            QUEUES.forEach(queue -> act(queue, Action.RESUME));
             return isFinished();
         });
         allPublishers.forEach(this::checkOrder);
@@ -79,6 +85,10 @@ final class OrderedRingStory extends Story {
             Map<String, Object> arguments = new HashMap<>();
             arguments.put(oneIn(2) ? "x-elastic" : "x-single-active-consumer", true);
             arguments.putAll(oneIn(3) ? Map.of() : Map.of("x-queue-type", "quorum", "x-delivery-limit", -1));
+            if (arguments.containsKey("x-elastic") && oneIn(2)) {
+                arguments.putAll(
+                        Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 50, "x-delayed-retry-max", 400));
+            }
             ClusteredNode home = pick(cluster.nodes());
             cluster.command(home, RingCommands.declareQueue(home.broker(), queue, arguments));
         }
@@ -92,7 +102,7 @@ final class OrderedRingStory extends Story {
             return;
         }
         countNewLeaders(node);
-        switch (random.nextInt(24)) {
+        switch (random.nextInt(28)) {
             case 0 -> crash(node);
             case 1 -> cluster.faults.isolate(node);
             case 2 -> cluster.faults.cut(node, other);
@@ -105,6 +115,8 @@ final class OrderedRingStory extends Story {
                 cluster.faults.stall(node, node.broker().broker().commands().loop(), random.nextInt(600));
             case 10, 11 -> cluster.faults.stall(node, pick(node.broker().loops()), random.nextInt(300));
             case 12, 13, 14 -> slowQueue = pick(QUEUES);
+            case 15, 16 -> act(pick(QUEUES), Action.PAUSE);
+            case 17, 18 -> QUEUES.forEach(queue -> act(queue, Action.RESUME));
             default -> {
                 for (int i = random.nextInt(2); i >= 0; i--) {
                     changeRing(node);
@@ -120,6 +132,23 @@ final class OrderedRingStory extends Story {
                     && !before.equals(queue.leaderNode().node())
                     && !node.broker().vhost().drains().awaitedBy(queue.id()).isEmpty()) {
                 counts.add("new leaders behind a gate");
+            }
+        }
+    }
+
+    /** Acts on one key of a queue, on each node that believes to lead it. */
+    private void act(String name, Action action) {
+        byte[] key = ("k" + random.nextInt(KEYS)).getBytes(UTF_8);
+        for (ClusteredNode node : cluster.nodes()) {
+            QueueRecord queue = node.hasBegun() ? node.broker().vhost().queue(name) : null;
+            QueueLeader leader = queue == null
+                    ? null
+                    : node.broker().broker().queues().localQueue(queue.site().id());
+            if (leader != null && queue.isElastic()) {
+                Loop loop = node.broker().loops().get(0);
+                counts.add(action == Action.PAUSE ? "pauses" : "resumptions");
+                loop.submit(
+                        keys -> keys.act(loop, action, key, KeyOperations.ANY_POSITION, reply -> {}), leader.keys());
             }
         }
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Runs {@link OrderedRingStory} for many seeds. */
 class OrderedRingStoryTest {
     private static final List<String> EVENTS =
-            List.of("confirms", "ring changes", "requeues", "crashes", "cuts", "new leaders behind a gate");
+            List.of("confirms", "ring changes", "requeues", "pauses", "crashes", "cuts", "new leaders behind a gate");
 
     @Test
     @Tag("slow")

@@ -2,10 +2,14 @@ package io.jumpmq.cluster;
 
 import static io.jumpmq.cluster.RingClient.RING;
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -114,6 +118,17 @@ abstract class SimulatedRing {
 
     void delete(String queue) {
         command(new Command.DeleteQueue(VHOST, queue, node.vhost().queue(queue).id()));
+    }
+
+    /** Pauses or resumes a key, as an operator. */
+    void act(String queue, KeyOperations.Action action, String key) {
+        QueueLeader leader =
+                node.broker().queues().localQueue(node.vhost().queue(queue).id());
+        Loop loop = node.loops().get(0);
+        node.execute(
+                loop,
+                () -> leader.keys().act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {}));
+        run(100);
     }
 
     void publish(String body) {

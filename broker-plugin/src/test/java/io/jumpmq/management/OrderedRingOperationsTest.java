@@ -105,6 +105,8 @@ class OrderedRingOperationsTest {
 
         await().until(() -> channel.basicGet("new", true) != null);
         assertThat(ring("release x").out()).startsWith("Nothing to do");
+        assertThat(ring("show x").out())
+                .contains("gave up order after 2 changes", "an operator released the wait for new");
         assertThat(ring("release missing").err()).contains("there is no exchange 'missing'");
     }
 
@@ -159,6 +161,38 @@ class OrderedRingOperationsTest {
         ring("release x");
 
         assertThat(api.get("queues/%2F/elastic").json().has("waits_for_rings")).isFalse();
+    }
+
+    @Test
+    void aFullQueueSaysThatItAppliesBackpressure() throws Exception {
+        channel.queueDeclare("short", true, false, false, Map.of("x-max-length", 1));
+        ring("set x old=0 short=1 --yes");
+
+        publish(2);
+
+        await().untilAsserted(() ->
+                assertThat(ring("show x").out()).contains("backpressure on publishers until the wait ends: short"));
+    }
+
+    @Test
+    void aTimeoutIsShownInTheRingAndItsHistory() {
+        assertThat(ring("show x").out()).contains("Changes keep each key in order");
+        setTimeout(1);
+
+        ring("set x new=1 --yes");
+
+        await().untilAsserted(() -> assertThat(ring("show x").out())
+                .contains(
+                        "gave up order after 1 change", "Epoch 2, at 20", "the wait for old timed out without progress")
+                .doesNotContain("Changes keep each key in order"));
+        assertThat(ring("history x").out()).containsOnlyOnce("gave up order: the wait for old timed out");
+        assertThat(api.get("rings/%2F/x/history")
+                        .json()
+                        .at("/0/lost_order/cause")
+                        .asText())
+                .isEqualTo("stalled");
+        assertThat(api.get("rings/%2F/x/history").json().at("/1/lost_order").isNull())
+                .isTrue();
     }
 
     @Test

@@ -24,6 +24,9 @@ public interface CatalogObserver {
     /** A queue has a new epoch, in which it only loses keys. */
     default void queueLostKeys(QueueRecord queue) {}
 
+    /** The next changes include one of this exchange's ring. */
+    default void ringChanging(VirtualHost vhost, ExchangeRecord ring) {}
+
     /** A virtual host was deleted, so its connections must close. */
     void vhostDeleted(String vhost);
 

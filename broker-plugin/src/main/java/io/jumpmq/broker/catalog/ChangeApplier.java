@@ -219,7 +219,11 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
 
     @Override
     public Boolean ringNoted(Change.RingNoted noted) {
-        Rings.note(vhost(noted.vhost(), noted), noted);
+        VirtualHost vhost = vhost(noted.vhost(), noted);
+        Rings.note(vhost, noted);
+        if (noted.before().length == 0) { // Otherwise it restores the history.
+            observer.ringChanging(vhost, vhost.requireExchange(noted.exchange()));
+        }
         return false;
     }
 

@@ -184,6 +184,31 @@ public final class KeyControl {
         return first[0];
     }
 
+    // Parked keys, for the changes of ordered rings.
+
+    /** See {@link KeyOperations#paused}. */
+    public List<byte[]> paused() {
+        return retries.stuck().values().stream()
+                .filter(KeyState::isPaused)
+                .map(KeyState::key)
+                .toList();
+    }
+
+    /** The parked keys of an elastic queue that have a message before a position. */
+    public Stream<byte[]> parkedBefore(long position) {
+        return elastic == null
+                ? Stream.empty()
+                : elastic.parkedBefore(position)
+                        .map(id ->
+                                Objects.requireNonNull(retries.stuck().get(id)).key());
+    }
+
+    /** No ready or unsettled message of another key has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    public long oldestUnparkedPosition() {
+        long oldestReady = elastic == null ? ready.firstPosition() : elastic.firstUnparkedPosition();
+        return unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min);
+    }
+
     // The list.
 
     /** Any thread. */

@@ -2,13 +2,18 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingKey;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.runtime.DrainTimeouts.Obstacle;
+import java.util.Set;
 
 /**
  * Ends the {@linkplain Drain drains} of a queue for its leader, when they finish or stall. It polls, so that settlements
@@ -134,12 +139,40 @@ final class DrainWatch {
         obstacle = expected;
     }
 
-    /** The last epoch for which no message from before its barrier is left. */
+    /** The last epoch for which no message is left that a moved key could overtake. */
     private long lastSettledEpoch() {
         long epoch = barriers.lastEpochUpTo(remainder.oldest());
         assert epoch <= drainedEpoch || !core.gate().hasReadyBefore(barriers.positionOf(epoch))
                 : "a ready message precedes the barrier of the drained epoch " + epoch;
-        return epoch;
+        return epoch < barriers.lastEpoch() && queue.isElastic() ? passParkedKeys(epoch) : epoch;
+    }
+
+    /** A paused or delayed key keeps a drain from ending only if that drain's change moves the key. */
+    private long passParkedKeys(long settled) {
+        long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
+        for (Drain drain : vhost.drains().ofQueue(queue.id())) {
+            if (drain.epoch() > limit) {
+                break;
+            } else if (drain.epoch() > Math.max(settled, drainedEpoch) && mayMoveParkedKey(drain)) {
+                return drain.epoch() - 1;
+            }
+        }
+        return Math.max(settled, limit);
+    }
+
+    /** True also if the ring's history no longer has the change. */
+    private boolean mayMoveParkedKey(Drain drain) {
+        ExchangeRecord exchange = vhost.exchange(drain.exchange());
+        if (exchange == null || !(exchange.router() instanceof ConsistentHashRouter ring)) {
+            return true;
+        }
+        return ring.history().stream()
+                .map(RingHistory.Entry::change)
+                .filter(change -> change.after().epoch() == drain.ringEpoch())
+                .noneMatch(change -> core.keys()
+                        .parkedBefore(barriers.positionOf(drain.epoch()))
+                        .allMatch(key ->
+                                RingKey.of(ring, queue, Set.of(queue), key).staysOrReturns(change)));
     }
 
     /** Until then, a restart or a failover could bring back a message or lose the barrier. */

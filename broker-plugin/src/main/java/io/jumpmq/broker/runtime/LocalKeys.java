@@ -9,12 +9,18 @@ import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.List;
 
 /** Carries operators' requests about keys to a local queue. */
 record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements KeyOperations {
     @Override
     public void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer) {
         requests.describe(from, answer, () -> keys.stuck(minAgeMillis, limit, loop.nowMillis()));
+    }
+
+    @Override
+    public void paused(Loop from, Receiver<QueueReply<List<byte[]>>> answer) {
+        requests.describe(from, answer, keys::paused);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
@@ -33,6 +34,7 @@ public final class QueueRegistry {
     private final List<WriteBehind> writeBehinds;
     private final DrainRounds rounds;
     private final DrainProbes probes;
+    private final PauseWarnings pauses;
 
     /** The queues that run here, by their ids. */
     private final Map<Long, LocalQueue> local = new ConcurrentHashMap<>();
@@ -61,6 +63,7 @@ public final class QueueRegistry {
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
         this.rounds = new DrainRounds(context);
         this.probes = new DrainProbes(context, loops.get(0));
+        this.pauses = new PauseWarnings(context);
         placement.attach(context);
     }
 
@@ -93,6 +96,11 @@ public final class QueueRegistry {
         if (runs(queue)) {
             rounds.add(queue);
         }
+    }
+
+    /** A ring is about to change. */
+    public void ringChanging(VirtualHost vhost, ExchangeRecord ring) {
+        pauses.changing(vhost, ring);
     }
 
     DrainProbes probes() {
@@ -156,6 +164,17 @@ public final class QueueRegistry {
     /** Whether a queue runs on this node. */
     public boolean runs(QueueRecord queue) {
         return local.containsKey(queue.site().id());
+    }
+
+    /** The queues of a virtual host that run on this node and have paused keys. */
+    public List<QueueRecord> withPausedKeys(VirtualHost vhost) {
+        return vhost.queues().stream()
+                .filter(queue -> {
+                    LocalQueue leader =
+                            queue.isElastic() ? local.get(queue.site().id()) : null;
+                    return leader != null && leader.keys().figures().pausedKeys() > 0;
+                })
+                .toList();
     }
 
     /** How many messages a delayed exchange holds; null unless its holding queue runs on this node. */

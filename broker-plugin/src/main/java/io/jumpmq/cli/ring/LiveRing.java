@@ -109,7 +109,7 @@ final class LiveRing {
      *
      * @return among other things what the ring is on each node then
      */
-    JsonNode set(Map<String, Integer> weights, long ifEpoch) {
+    JsonNode set(Map<String, Integer> weights, long ifEpoch, boolean ignoresPauses) {
         List<Map<String, Object>> wanted = new ArrayList<>();
         weights.forEach((name, weight) -> wanted.add(Map.of(
                 "destination",
@@ -118,12 +118,19 @@ final class LiveRing {
                 RingFile.isExchange(name) ? "exchange" : "queue",
                 "weight",
                 weight)));
-        return client.put(path("weights") + "?await=all", Map.of("weights", wanted, "if_epoch", ifEpoch));
+        return client.put(
+                path("weights") + "?await=all" + pauses(ignoresPauses), Map.of("weights", wanted, "if_epoch", ifEpoch));
     }
 
     /** Makes it, bucket for bucket, what a ring file says, if it still has this epoch. */
-    void restore(JsonNode file, long ifEpoch) {
-        client.put(ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch, file);
+    void restore(JsonNode file, long ifEpoch, boolean ignoresPauses) {
+        client.put(
+                ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch + pauses(ignoresPauses), file);
+    }
+
+    /** Without this, the broker refuses a change that moves a paused key. */
+    private static String pauses(boolean areIgnored) {
+        return areIgnored ? "&ignore_pauses=true" : "";
     }
 
     /** Ends the waits of an ordered ring. */

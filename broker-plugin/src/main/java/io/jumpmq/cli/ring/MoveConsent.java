@@ -19,12 +19,21 @@ final class MoveConsent {
 
     /**
      * Asks if the share of keys or of messages is above the limit. Without a terminal it refuses instead, and only the
-     * share of keys counts, so that a script's result does not depend on the current traffic.
+     * share of keys counts, so that a script's result does not depend on the current traffic. A paused key that moves
+     * always needs consent.
      */
     boolean given(Console console, double keys, MovedTraffic traffic) {
         double messages = traffic.share().orElse(0);
         double share = console.interactive() ? Math.max(keys, messages) : keys;
-        if (yes || share * 100 <= askAbove) {
+        if (yes) {
+            return true;
+        } else if (traffic.movesPausedKeys() && !console.interactive()) {
+            throw new UsageException("this change may move paused keys, and there is no terminal to confirm that;"
+                    + " resume or skip them first, or use --yes");
+        } else if (traffic.movesPausedKeys()) {
+            return console.confirms(
+                    String.format(Locale.ROOT, "Move %.1f %% of all keys, and leave these pauses behind?", keys * 100));
+        } else if (share * 100 <= askAbove) {
             return true;
         }
         String question = String.format(Locale.ROOT, "Move %.1f %% of all keys", keys * 100)

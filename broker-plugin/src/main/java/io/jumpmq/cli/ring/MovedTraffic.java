@@ -28,7 +28,12 @@ final class MovedTraffic {
         return share.isNumber() ? OptionalDouble.of(share.asDouble()) : OptionalDouble.empty();
     }
 
-    /** A line with both shares, one for each hot key that moves, and an ordered ring's wait. */
+    /** Whether a key that is paused in its queue may move to another. */
+    boolean movesPausedKeys() {
+        return !PauseReport.moving(preview).isEmpty();
+    }
+
+    /** A line with both shares, one for each hot or paused key that moves, and an ordered ring's wait. */
     String text(double keyShare) {
         return RingReport.percent(keyShare) + " of all keys move" + textAfter(", with");
     }
@@ -47,7 +52,7 @@ final class MovedTraffic {
         for (JsonNode node : preview.path("unanswered_nodes")) {
             text.append("node " + name(node) + " has not answered: its messages are not counted\n");
         }
-        return text + OrderReport.estimate(preview.path("wait"));
+        return text + PauseReport.moving(preview) + OrderReport.estimate(preview.path("wait"));
     }
 
     private static String line(JsonNode key) {

@@ -10,12 +10,25 @@ final class OrderReport {
 
     private OrderReport() {}
 
-    /** From a ring's document; empty if it is not ordered and no queue waits. */
+    /** From a ring's document; empty if it is not ordered, no queue waits, and it has never given up order. */
     static String waits(JsonNode ring) {
         StringBuilder text = new StringBuilder();
+        JsonNode lost = ring.path("lost_order");
         if (ring.path("ordered").asBoolean()) {
-            text.append("Changes keep each key in order. "
+            text.append((lost.isEmpty() ? "Changes keep each key in order. " : "The ring is ordered. ")
                     + timeout(ring.path("ordered_timeout").asLong()));
+        }
+        if (!lost.isEmpty()) {
+            JsonNode last = lost.path(0);
+            text.append(String.format(
+                    Locale.ROOT,
+                    "WARNING: the ring gave up order after %s, so moved keys may have been processed out of order.%n"
+                            + "Epoch %d, at %s: %s.%s%n",
+                    lost.size() == 1 ? "1 change" : lost.size() + " changes",
+                    last.path("epoch").asLong(),
+                    RingHistoryCommand.time(last),
+                    cause(last),
+                    lost.size() == 1 ? "" : " 'jumpmq ring history' shows the earlier ones."));
         }
         for (JsonNode wait : ring.path("waits")) {
             text.append(String.format(
@@ -31,10 +44,25 @@ final class OrderReport {
         if (ring.path("waits_omitted").asInt() > 0) {
             text.append("and " + ring.path("waits_omitted") + " more waits\n");
         }
+        if (!ring.path("full_queues").isEmpty()) {
+            text.append("At the length limit, with backpressure on publishers until the wait ends: "
+                    + names(ring.path("full_queues")) + "\n");
+        }
         if (!ring.path("waits").isEmpty()) {
             text.append("'jumpmq ring release' ends the waits, but moved keys may then be processed out of order.\n");
         }
         return text.isEmpty() ? "" : "\n" + text;
+    }
+
+    /** Why a ring gave up a wait, from an entry of {@code lost_order}. */
+    static String cause(JsonNode lost) {
+        String wait = "the wait for " + RingReport.printable(lost.path("queue").asText());
+        return switch (lost.path("cause").asText()) {
+            case "released" -> "an operator released " + wait;
+            case "unreachable" -> wait + " timed out while it was unreachable";
+            case "chain" -> wait + " timed out with an earlier wait";
+            default -> wait + " timed out without progress";
+        };
     }
 
     private static String obstacle(JsonNode wait) {

@@ -65,7 +65,7 @@ final class RingDrainCommand implements Callable<Integer> {
             if (!consent.given(console, plan.change().movement().total(), traffic)) {
                 return ExitCodes.NO;
             }
-            ring.set(Map.of(name, 0), before.epoch());
+            ring.set(Map.of(name, 0), before.epoch(), traffic.movesPausedKeys());
             console.print("Done: " + name + " is off the ring. Waiting for consumers to empty it.\n");
         }
         console.flush(); // It may take long, and be broken off.

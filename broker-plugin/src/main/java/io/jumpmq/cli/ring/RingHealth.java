@@ -38,7 +38,11 @@ final class RingHealth {
             "ordered_timeout",
             "waiting_queues",
             "waits",
-            "waits_omitted");
+            "waits_omitted",
+            "full_queues",
+            "lost_order",
+            "paused_keys",
+            "paused_keys_omitted");
     private static final List<String> OF_DESTINATION = List.of(
             "node",
             "state",
@@ -166,7 +170,7 @@ final class RingHealth {
     }
 
     String waits() {
-        return OrderReport.waits(ring);
+        return OrderReport.waits(ring) + PauseReport.leftBehind(ring);
     }
 
     /** The ring's message counts and hot keys; with {@code observed}, also those of each destination. */

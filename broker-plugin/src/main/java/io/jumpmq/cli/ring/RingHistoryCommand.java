@@ -60,13 +60,22 @@ final class RingHistoryCommand implements Callable<Integer> {
             console.print(String.format(
                     Locale.ROOT,
                     "%s  %6d  %7d  %5.1f%%  %-10s  %s%n",
-                    TIME.format(Instant.ofEpochMilli(entry.path("at").asLong())),
+                    time(entry),
                     entry.path("epoch").asLong(),
                     entry.path("bucket_count").asInt(),
                     100 * entry.path("moved").asDouble(),
                     RingReport.printable(entry.path("user").asText()),
                     RingReport.printable(String.join(", ", changes))));
+            JsonNode lost = entry.path("lost_order");
+            if (lost.isObject()) {
+                console.print(time(lost) + "  " + " ".repeat(8) + "gave up order: " + OrderReport.cause(lost) + "\n");
+            }
         }
         return ExitCodes.OK;
+    }
+
+    /** The local time of an object's field {@code at}. */
+    static String time(JsonNode event) {
+        return TIME.format(Instant.ofEpochMilli(event.path("at").asLong()));
     }
 }

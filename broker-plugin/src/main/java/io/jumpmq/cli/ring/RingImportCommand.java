@@ -60,7 +60,7 @@ final class RingImportCommand implements Callable<Integer> {
         if (!consent.given(console, change.movement().total(), traffic)) {
             return ExitCodes.NO;
         }
-        ring.restore(Json.MAPPER.readTree(RingFile.text(wanted)), before.epoch());
+        ring.restore(Json.MAPPER.readTree(RingFile.text(wanted)), before.epoch(), traffic.movesPausedKeys());
         console.print("Done: epoch " + ring.state().epoch() + ".\n");
         return ExitCodes.OK;
     }

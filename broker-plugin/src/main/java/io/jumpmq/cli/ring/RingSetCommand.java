@@ -108,7 +108,7 @@ final class RingSetCommand implements Callable<Integer> {
         if (!consent.given(console, plan.change().movement().total(), traffic)) {
             return ExitCodes.NO;
         }
-        JsonNode done = ring.set(RingArguments.weights(wanted.weights()), before.epoch());
+        JsonNode done = ring.set(RingArguments.weights(wanted.weights()), before.epoch(), traffic.movesPausedKeys());
         if (format == Format.text) {
             console.print("Done: epoch " + ring.state().epoch() + ".\n" + RingReport.nodes(done));
         }

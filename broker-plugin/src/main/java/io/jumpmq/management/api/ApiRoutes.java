@@ -44,7 +44,8 @@ public final class ApiRoutes {
         new KeyResources(leaders).addTo(routes);
         new RedriveResources(node, leaders).addTo(routes);
         new QuorumChecks(node).addTo(routes);
-        new BindingResources(node).addTo(routes);
+        RingPauses pauses = new RingPauses(node, gathering, leaders);
+        new BindingResources(node, pauses).addTo(routes);
         new AccessResources(node, withRouters, statistics).addTo(routes);
         new TopicPermissionResources(node).addTo(routes);
         new UserLimitResources(node).addTo(routes);
@@ -52,7 +53,7 @@ public final class ApiRoutes {
         new ParameterResources().addTo(routes);
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes);
-        new RingResources(node, gathering, queues).addTo(routes);
+        new RingResources(node, gathering, queues, pauses).addTo(routes);
         new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes);
         new NodeResources(node, gathering, control).addTo(routes);

@@ -42,9 +42,11 @@ public final class BindingResources {
             key -> key.replace("%2A", "*")); // Release 755b374 did not escape '*', and tools have stored its keys.
 
     private final Node node;
+    private final RingPauses pauses;
 
-    BindingResources(Node node) {
+    BindingResources(Node node, RingPauses pauses) {
         this.node = node;
+        this.pauses = pauses;
     }
 
     void addTo(Routes routes) {
@@ -147,8 +149,16 @@ public final class BindingResources {
         if (!ShortString.fits(key)) {
             throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }
-        call.carryOut(new Command.Bind(
-                vhost.name(), call.at("source"), kind, call.at("destination"), key, arguments, call.operator()));
+        carryOut(
+                call,
+                new Command.Bind(
+                        vhost.name(),
+                        call.at("source"),
+                        kind,
+                        call.at("destination"),
+                        key,
+                        arguments,
+                        call.operator()));
         String location = "../../../../" + encoded(vhost.name()) + "/e/" + encoded(call.at("source"))
                 + (kind == DestinationKind.QUEUE ? "/q/" : "/e/") + encoded(call.at("destination")) + "/"
                 + encoded(PropertiesKey.of(key, arguments));
@@ -160,15 +170,22 @@ public final class BindingResources {
         requireBindable(call, vhost, kind);
         Change.BindingAdded binding = one(call, kind);
         call.requireTopic(vhost, Operation.READ, binding.source(), binding.key());
-        call.carryOut(new Command.Unbind(
-                vhost.name(),
-                binding.source(),
-                kind,
-                binding.destination(),
-                binding.key(),
-                binding.arguments(),
-                call.operator()));
+        carryOut(
+                call,
+                new Command.Unbind(
+                        vhost.name(),
+                        binding.source(),
+                        kind,
+                        binding.destination(),
+                        binding.key(),
+                        binding.arguments(),
+                        call.operator()));
         return Answer.done();
+    }
+
+    private void carryOut(Call call, Command command) {
+        pauses.requireConsent(call, command);
+        call.carryOut(command);
     }
 
     private static String encoded(String text) {

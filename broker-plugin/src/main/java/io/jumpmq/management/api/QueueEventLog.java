@@ -49,6 +49,14 @@ public final class QueueEventLog {
                     chain.exchange(),
                     chain.queue(),
                     chain.isUnreachable() ? "was unreachable" : "settled no older message");
+        } else if (event instanceof QueueEvent.PausesLeft left) {
+            SERVER.warn(
+                    "{}: the ring of exchange '{}' changed to epoch {}, and may now route {} of its paused keys to other"
+                            + " queues, where they are not paused. 'jumpmq ring show' lists them; pause them again there",
+                    queue,
+                    left.exchange(),
+                    left.ringEpoch(),
+                    left.keys());
         } else if (event instanceof QueueEvent.GateFull) {
             SERVER.warn(
                     "{} has reached its length limit while it waits for a change of an ordered ring. It drops no held"

@@ -3,6 +3,8 @@ package io.jumpmq.management.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param <D> how the change identifies a destination
  */
 public final class RingForecast<D> {
+    private static final int MAX_PAUSED_KEYS = 100;
+
     private final RingChange<D> change;
     private final JsonNode status;
     private final Function<D, String> names;
@@ -32,6 +37,10 @@ public final class RingForecast<D> {
         this.change = change;
         this.status = status;
         this.names = names;
+    }
+
+    static RingForecast<RingMember> of(RingChange<RingMember> change, JsonNode status) {
+        return new RingForecast<>(change, status, member -> Documents.name(member.destination()));
     }
 
     /** The fields of a preview. Hot keys count one by one; the other messages move in proportion to the keys. */
@@ -63,6 +72,12 @@ public final class RingForecast<D> {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("moved_message_share", isKnown ? Math.min(1, moved) : null);
         map.put("moved_hot_keys", movedKeys);
+        List<Map<String, @Nullable Object>> paused = movedPausedKeys();
+        map.put("moved_paused_keys", paused.stream().limit(MAX_PAUSED_KEYS).toList());
+        map.put(
+                "moved_paused_keys_omitted",
+                Math.max(0, paused.size() - MAX_PAUSED_KEYS)
+                        + status.path("paused_keys_omitted").asInt());
         map.put("wait", status.path("ordered").asBoolean() ? longestWait() : null);
         map.put(
                 "unanswered_nodes",
@@ -73,13 +88,43 @@ public final class RingForecast<D> {
         return map;
     }
 
-    /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
-    private @Nullable Map<String, @Nullable Object> longestWait() {
-        Set<String> losing = change.movement().flows().stream()
-                .filter(flow -> flow.to() != null)
+    /** The paused keys that leave their queues. A key without a hash may be any of those that its queue loses. */
+    List<Map<String, @Nullable Object>> movedPausedKeys() {
+        List<Map<String, @Nullable Object>> moved = new ArrayList<>();
+        Set<String> losing = status.path(RingPauses.FIELD).isEmpty() ? Set.of() : losing(flow -> true);
+        for (JsonNode paused : status.path(RingPauses.FIELD)) {
+            boolean isCertain = paused.hasNonNull("hash");
+            D to = isCertain ? change.after().destinationOf(hash(paused)) : null;
+            boolean moves = isCertain
+                    ? !Objects.equals(change.before().destinationOf(hash(paused)), to)
+                    : paused.path("destinations")
+                            .valueStream()
+                            .map(JsonNode::asText)
+                            .anyMatch(losing::contains);
+            if (moves && !paused.path("left_behind").asBoolean()) {
+                Map<String, @Nullable Object> key = new LinkedHashMap<>();
+                key.put("key", paused.path("key").textValue());
+                key.put("hex", paused.path("hex").textValue());
+                key.put("queue", paused.path("queue").asText());
+                key.put("certain", isCertain);
+                key.put("to", to == null ? null : names.apply(to));
+                moved.add(key);
+            }
+        }
+        return moved;
+    }
+
+    private Set<String> losing(Predicate<Movement.Flow<D>> which) {
+        return change.movement().flows().stream()
+                .filter(which)
                 .flatMap(flow -> Stream.ofNullable(flow.from()))
                 .map(names)
                 .collect(Collectors.toSet());
+    }
+
+    /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
+    private @Nullable Map<String, @Nullable Object> longestWait() {
+        Set<String> losing = losing(flow -> flow.to() != null);
         return status.path("destinations")
                 .valueStream()
                 .filter(queue -> queue.path("destination_type").asText().equals("queue"))

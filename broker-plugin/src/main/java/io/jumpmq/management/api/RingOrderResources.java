@@ -1,16 +1,21 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.ring.RingChange;
 import io.jumpmq.security.Permission.Operation;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +26,9 @@ import org.slf4j.LoggerFactory;
 final class RingOrderResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
     private static final int MAX_WAITS = 100;
+
+    /** In a node's counts, precedes the name of a waiting queue that has reached its length limit. */
+    private static final String FULL = "full/";
 
     private final Node node;
     private final Function<Call, List<ScatterGather.Part>> counts;
@@ -62,6 +70,37 @@ final class RingOrderResources {
                         .map(wait -> document(wait, messages.get(id(wait))))
                         .toList());
         map.put("waits_omitted", Math.max(0, waits.size() - MAX_WAITS));
+        map.put(
+                "full_queues",
+                RingWait.queues(waits).stream()
+                        .filter(queue -> messages.containsKey(FULL + queue))
+                        .toList());
+        map.put(
+                "lost_order",
+                lostOrders(call).stream().map(RingOrderResources::document).toList());
+        return map;
+    }
+
+    private static List<LostOrder> lostOrders(Call call) {
+        return call.visibleVhost().drains().lostOrders(call.at("exchange"));
+    }
+
+    /** For an entry of the ring's history; null if the change has kept order so far. */
+    static @Nullable Map<String, @Nullable Object> lostOrder(Call call, RingChange<?> change) {
+        return lostOrders(call).stream()
+                .filter(lost -> change.before().epoch() < lost.ringEpoch()
+                        && lost.ringEpoch() <= change.after().epoch())
+                .findFirst()
+                .map(RingOrderResources::document)
+                .orElse(null);
+    }
+
+    private static Map<String, @Nullable Object> document(LostOrder lost) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("epoch", lost.ringEpoch());
+        map.put("at", lost.atMillis());
+        map.put("queue", lost.queue());
+        map.put("cause", lost.cause().name().toLowerCase(Locale.ROOT));
         return map;
     }
 
@@ -75,13 +114,22 @@ final class RingOrderResources {
         return map;
     }
 
-    /** The messages left in the draining queues that this node leads. */
+    /** The messages left in the draining queues that this node leads, and those held by its full queues. */
     private Answer ownCounts(Call call) {
         Map<String, Long> messages = new HashMap<>();
         waits(call).stream()
                 .limit(MAX_WAITS)
                 .forEach(wait -> wait.messages(node.broker(), call.visibleVhost())
                         .ifPresent(count -> messages.put(id(wait), count)));
+        for (String name : RingWait.queues(waits(call))) {
+            QueueRecord queue = call.visibleVhost().queue(name);
+            QueueLeader leader = queue == null
+                    ? null
+                    : node.broker().queues().localQueue(queue.site().id());
+            if (leader != null && leader.isGateFull()) {
+                messages.put(FULL + name, (long) leader.figures().ready());
+            }
+        }
         return Answer.of(messages);
     }
 

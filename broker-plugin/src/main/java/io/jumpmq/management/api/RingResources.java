@@ -45,14 +45,16 @@ final class RingResources {
     private final Node node;
     private final RingStatus status;
     private final RingOrderResources order;
+    private final RingPauses pauses;
 
     /** What a ring is on each node. */
     private final Function<Call, List<ScatterGather.Part>> views;
 
-    RingResources(Node node, ScatterGather gathering, QueueDocuments queues) {
+    RingResources(Node node, ScatterGather gathering, QueueDocuments queues, RingPauses pauses) {
         this.node = node;
+        this.pauses = pauses;
         this.order = new RingOrderResources(node, gathering);
-        this.status = new RingStatus(node, gathering, queues, order, RingResources::router);
+        this.status = new RingStatus(node, gathering, queues, order, pauses, RingResources::router);
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
 
@@ -74,7 +76,7 @@ final class RingResources {
                         ring + "/uniformity",
                         call -> Listing.of(
                                 call, status.document(call, router(call).state())))
-                .get(ring + "/history", call -> Answer.of(history(router(call))))
+                .get(ring + "/history", call -> Answer.of(history(call)))
                 .get(ring + "/history/{epoch}/revert", this::previewRevert)
                 .post(ring + "/history/{epoch}/revert", RingResources::requireChangeable, call -> {
                     VirtualHost vhost = call.vhost();
@@ -302,6 +304,7 @@ final class RingResources {
             ConsistentHashRouter router,
             Command command,
             Predicate<RingHistory.Entry> isIts) {
+        pauses.requireConsent(call, command);
         RingChange<RingMember> change;
         changing.lock();
         try {
@@ -359,7 +362,8 @@ final class RingResources {
         return wanted.values().stream().allMatch(weight -> weight == 0);
     }
 
-    private static List<Map<String, @Nullable Object>> history(ConsistentHashRouter router) {
+    private static List<Map<String, @Nullable Object>> history(Call call) {
+        ConsistentHashRouter router = router(call);
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
         for (RingHistory.Entry entry : router.history()) {
             RingState<RingMember> after = entry.change().after();
@@ -379,6 +383,7 @@ final class RingResources {
             map.put("moved", entry.change().movement().total());
             map.put("bucket_count", after.bucketCount());
             map.put("changes", changes);
+            map.put("lost_order", RingOrderResources.lostOrder(call, entry.change()));
             all.add(map);
         }
         return all;

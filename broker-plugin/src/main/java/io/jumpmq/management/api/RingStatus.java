@@ -38,6 +38,7 @@ final class RingStatus {
     private final Node node;
     private final QueueDocuments queues;
     private final RingOrderResources order;
+    private final RingPauses pauses;
     private final Function<Call, List<ScatterGather.Part>> counts;
 
     /** {@code router} finds the ring that a call is about. */
@@ -46,10 +47,12 @@ final class RingStatus {
             ScatterGather gathering,
             QueueDocuments queues,
             RingOrderResources order,
+            RingPauses pauses,
             Function<Call, ConsistentHashRouter> router) {
         this.node = node;
         this.queues = queues;
         this.order = order;
+        this.pauses = pauses;
         this.counts = gathering
                 .withRouters()
                 .each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
@@ -57,7 +60,9 @@ final class RingStatus {
 
     /** The destinations are in the order of {@link RingState#weights}. */
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
-        return visible(call, withKeys(call, state), "hot_keys");
+        Map<String, @Nullable Object> map = visible(call, withKeys(call, state), "hot_keys");
+        map.putAll(pauses.document(call));
+        return map;
     }
 
     /** Keys are part of messages, so they need read permission. So do their hashes, by which a guess could be checked. */
@@ -115,10 +120,10 @@ final class RingStatus {
         Map<String, @Nullable Object> status = RingOrderResources.ordering(call) == null
                 ? keys(new RingTraffic(counts.apply(plain), before), before)
                 : withKeys(call, before);
-        RingForecast<RingMember> forecast = new RingForecast<>(
-                change, Json.node(Json.text(status)), member -> Documents.name(member.destination()));
+        status.put(RingPauses.FIELD, pauses.all(call));
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
-        map.putAll(forecast.document());
+        map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document());
+        RingPauses.hide(call, Listing.maps(map.get("moved_paused_keys")));
         return visible(call, map, "moved_hot_keys");
     }
 

@@ -5,6 +5,7 @@ import { percent } from "./format.js";
 import { incomplete } from "./outage.js";
 import { table } from "./parts.js";
 import { waitEstimate } from "./ring-order.js";
+import { pauseWarning } from "./ring-pauses.js";
 
 const ROWS = 5;
 const route = key => `${key.from ?? "(unroutable)"} → ${key.to ?? "(unroutable)"}`;
@@ -19,7 +20,7 @@ export function withMessages(change) {
     return share === null ? "" : `, with about ${percent(share)} of the messages`;
 }
 
-/** The share of messages, the hot keys that move, and an ordered ring's wait. */
+/** The share of messages, the hot and paused keys that move, and an ordered ring's wait. */
 export function forecast(preview) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(
@@ -29,6 +30,7 @@ export function forecast(preview) {
             h("p", null, "The keys that move carry about ", h("b", { class: "whole" }, percent(share)), " of the messages."),
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),
         keys.length > ROWS && h("p", { class: "muted" }, `And ${keys.length - ROWS} more.`),
+        pauseWarning(preview),
         incomplete(preview.unanswered_nodes),
         preview.wait !== null && waitEstimate(preview.wait),
     );

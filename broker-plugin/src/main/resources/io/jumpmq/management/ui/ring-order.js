@@ -1,7 +1,7 @@
 // The waits of an ordered ring: current ones, and the estimate for a change.
 
 import { h } from "./dom.js";
-import { count, counted, duration, someOf } from "./format.js";
+import { count, counted, dateTime, duration, someOf } from "./format.js";
 import { attempt, badge, card, confirm, notice, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
@@ -30,6 +30,31 @@ export function waitNotes(queue) {
             `Newer messages wait for a change of the ordered ring ${ring}.`,
             "This queue gained keys, and other queues must first settle their older messages.",
         ),
+    );
+}
+
+const CAUSES = {
+    stalled: queue => `the wait for ${queue} timed out without progress`,
+    unreachable: queue => `the wait for ${queue} timed out while it was unreachable`,
+    chain: queue => `the wait for ${queue} timed out with an earlier wait`,
+    released: queue => `an operator released the wait for ${queue}`,
+};
+
+/** Marks a change of the history after which the ring gave up order. */
+export function lostOrderNote(lost) {
+    return lost !== null && [" ", badge("gave up order", "bad"), " ", h("small", null, CAUSES[lost.cause](lost.queue))];
+}
+
+/** Null unless the ring has given up order. */
+export function lostOrderBanner(ring) {
+    const [last] = ring.lost_order;
+    if (last === undefined) {
+        return null;
+    }
+    return warning(
+        "lost order",
+        `The ring gave up order after ${counted(ring.lost_order.length, "change")}.`,
+        `Moved keys may have been processed out of order. Epoch ${last.epoch}, at ${dateTime(last.at)}: ${CAUSES[last.cause](last.queue)}.`,
     );
 }
 
@@ -74,6 +99,8 @@ export function waitsCard(view, ring) {
             ring.ordered && timeout(ring.ordered_timeout),
         ),
         table({ caption: "Waits between queues", columns, rows: ring.waits }),
+        ring.full_queues.length > 0 &&
+            h("p", { class: "problem" }, `At the length limit, with backpressure on publishers until the wait ends: ${someOf(ring.full_queues)}.`),
         ring.waits_omitted > 0 && h("p", { class: "muted" }, `And ${count(ring.waits_omitted)} more.`),
         h(
             "div",

@@ -6,6 +6,7 @@ import { count, percent, someOf } from "./format.js";
 import { downWarning } from "./outage.js";
 import { notice, table } from "./parts.js";
 import { forecast, withMessages } from "./ring-forecast.js";
+import { acceptsPauses, movesPausedKeys } from "./ring-pauses.js";
 
 const ROWS = 100;
 const FLOW_COLUMNS = [
@@ -147,11 +148,17 @@ export class ChangePlan {
     }
 
     async #apply() {
+        const preview = this.#preview;
+        const weights = this.#previewed;
+        if (!(await acceptsPauses(preview))) {
+            return;
+        }
         this.#applying = true;
         this.#draw();
         try {
             const result = await this.#view.send("PUT", [...this.#path, "weights"], {
-                body: { weights: this.#previewed, if_epoch: this.#preview.before.epoch },
+                body: { weights, if_epoch: preview.before.epoch },
+                query: { ignore_pauses: movesPausedKeys(preview) },
             });
             notice(`Applied: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
         } catch (error) {

@@ -8,7 +8,8 @@ import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones } from "./ring-figure.js";
 import { forecast, withMessages } from "./ring-forecast.js";
 import { KeyTester, ringLocation } from "./ring-keys.js";
-import { waitsCard } from "./ring-order.js";
+import { lostOrderBanner, lostOrderNote, waitsCard } from "./ring-order.js";
+import { movesPausedKeys, pausesBanner } from "./ring-pauses.js";
 import { ChangePlan } from "./ring-plan.js";
 import { WeightEditor } from "./ring-weights.js";
 import { exchangeHref, href } from "./routes.js";
@@ -30,7 +31,7 @@ const HISTORY_COLUMNS = [
     { title: "Epoch", numeric: true, cell: change => String(change.epoch) },
     { title: "Keys moved", numeric: true, cell: change => percent(change.moved) },
     { title: "Buckets", numeric: true, minor: true, cell: change => count(change.bucket_count) },
-    { title: "Weights", cell: change => told(change.changes) },
+    { title: "Weights", cell: change => [told(change.changes), lostOrderNote(change.lost_order)] },
 ];
 const NODE_COLUMNS = [
     { title: "Node", cell: node => h("a", { href: href("nodes", node.name) }, node.name) },
@@ -93,7 +94,8 @@ async function revert(view, path, change) {
             button: "Revert",
         });
         if (sure) {
-            const result = await view.send("POST", way, { query: { if_epoch: preview.before.epoch } });
+            const query = { if_epoch: preview.before.epoch, ignore_pauses: movesPausedKeys(preview) };
+            const result = await view.send("POST", way, { query });
             notice(`Reverted: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
             await view.refresh();
         }
@@ -222,9 +224,10 @@ export function ringPage(view) {
         const [ring, views] = await Promise.all([view.get(path), view.get([...path, "nodes"])]);
         const another = state.ring?.epoch !== ring.epoch;
         const outageChanged = state.ring?.down_share !== ring.down_share;
+        const orderChanged = JSON.stringify(state.ring?.lost_order) !== JSON.stringify(ring.lost_order);
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(banners, ringBanners(ring), ringReplicaBanner(ring), waitsCard(view, ring));
+        patch(banners, ringBanners(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
         patch(replicas, ringReplicasCard(vhost, ring));
         editor.show(ring);
         draw();
@@ -247,7 +250,7 @@ export function ringPage(view) {
                 empty: "No key has a large share of the messages.",
             }),
         );
-        if (another) {
+        if (another || orderChanged) {
             const changes = await view.get([...path, "history"]);
             patch(history, table({ caption: "Change history", columns: historyColumns, rows: changes, key: c => c.epoch }));
         }

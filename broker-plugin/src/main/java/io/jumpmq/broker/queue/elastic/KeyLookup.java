@@ -58,6 +58,16 @@ public final class KeyLookup {
         return ready.buckets.lineOfKey(hash).shared.pagedOut.size();
     }
 
+    /** The hashes of the parked keys that have a message before a position. */
+    public Stream<Long> parkedBefore(long position) {
+        return ready.buckets.parked.byAge.headMap(position).values().stream().map(line -> line.hash);
+    }
+
+    /** No other ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    public long firstUnparkedPosition() {
+        return ready.buckets.byAge.firstPosition();
+    }
+
     /** For how long a message has been unsettled, up to 49 days. */
     public static long unsettledMillis(QueueEntry entry, long nowMillis) {
         return Integer.toUnsignedLong((int) nowMillis - ((BucketEntry) entry).deliveredMillis);

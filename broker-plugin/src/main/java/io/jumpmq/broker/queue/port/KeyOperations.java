@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,9 @@ public interface KeyOperations {
 
     /** Lists all failing and paused keys, and those with a delivery that is unsettled for {@code minAgeMillis}. */
     void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer);
+
+    /** Lists the keys that an operator or the delivery limit has paused. */
+    void paused(Loop from, Receiver<QueueReply<List<byte[]>>> answer);
 
     /** Finds the oldest ready or unsettled message of a key. */
     void peek(Loop from, byte[] key, Receiver<QueueReply<Peeked>> answer);

@@ -43,6 +43,11 @@ public final class KeyState {
         return id;
     }
 
+    /** It may be {@linkplain #shortened shortened}. The caller must not change it. */
+    public byte[] key() {
+        return key;
+    }
+
     public boolean hasKey(byte[] other) {
         return Arrays.equals(key, other);
     }
@@ -60,7 +65,7 @@ public final class KeyState {
         return isDelayed() && dueMillis != AT_LIMIT;
     }
 
-    boolean isPaused() {
+    public boolean isPaused() {
         return isPausedByOperator || dueMillis == AT_LIMIT;
     }
 

@@ -1,0 +1,92 @@
+package io.jumpmq.broker.catalog;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.KeySource;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.stats.StuckKey;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.ring.hash.HashAlgorithm;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key of an elastic queue, as a ring in front of that queue routes it.
+ *
+ * @param hash the ring's hash of the key's messages; empty if the key does not determine it
+ * @param entrances the queue, and the exchanges that lead to it
+ */
+public record RingKey(OptionalLong hash, Set<Destination> entrances) {
+    /** A header of another type may have this text, and RabbitMQ's algorithm hashes the type too. */
+    private static final Pattern MAY_BE_TYPED = Pattern.compile("-?[0-9][0-9.E-]*|true|false");
+
+    /** From a key as its queue lists it. */
+    public static RingKey of(ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] key) {
+        ElasticSettings elastic = queue.settings().elastic();
+        KeySource source = ring.source();
+        boolean isKnown = elastic != null
+                && source.equals(new KeySource(elastic.hashHeader(), elastic.hashProperty()))
+                && key.length < StuckKey.MAX_KEY_BYTES
+                && (key.length > 0 || (source.header() == null && source.property() == null))
+                && !(source.header() != null
+                        && ring.state().algorithm() == HashAlgorithm.RABBITMQ
+                        && MAY_BE_TYPED.matcher(new String(key, UTF_8)).matches());
+        return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
+    }
+
+    /** A queue and all exchanges whose bindings lead to it. On the catalog's loop. */
+    public static Set<Destination> entrancesOf(QueueRecord queue) {
+        Set<Destination> entrances = new HashSet<>(Set.of(queue));
+        Deque<SourcedBinding> pending = new ArrayDeque<>(queue.incoming);
+        while (!pending.isEmpty()) {
+            ExchangeRecord source = pending.remove().source();
+            if (entrances.add(source)) {
+                pending.addAll(source.incoming);
+            }
+        }
+        return entrances;
+    }
+
+    /** The destinations through which a ring may route the key to its queue. */
+    public Set<RingMember> routes(RingState<RingMember> ring) {
+        Set<RingMember> routes = new HashSet<>();
+        if (hash.isEmpty()) {
+            ring.weights().keySet().stream().filter(this::leadsHere).forEach(routes::add);
+        } else if (leadsHere(ring.destinationOf(hash.getAsLong()))) {
+            routes.add(Objects.requireNonNull(ring.destinationOf(hash.getAsLong())));
+        }
+        return routes;
+    }
+
+    /** Whether a change takes the key from its queue. Without a hash, any key that the queue loses may be this one. */
+    public boolean mayLeave(RingChange<RingMember> change) {
+        if (hash.isEmpty()) {
+            return change.movement().flows().stream().anyMatch(flow -> leadsHere(flow.from()));
+        }
+        RingMember before = change.before().destinationOf(hash.getAsLong());
+        return leadsHere(before) && !Objects.equals(before, change.after().destinationOf(hash.getAsLong()));
+    }
+
+    /** Whether a change certainly gives the key to no other destination than before, or to its own queue. */
+    public boolean staysOrReturns(RingChange<RingMember> change) {
+        if (hash.isEmpty()) {
+            return false;
+        }
+        RingMember after = change.after().destinationOf(hash.getAsLong());
+        return leadsHere(after) || Objects.equals(after, change.before().destinationOf(hash.getAsLong()));
+    }
+
+    private boolean leadsHere(@Nullable RingMember member) {
+        return member != null && entrances.contains(member.destination());
+    }
+}

@@ -1,0 +1,85 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingKey;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.plugin.Destination;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingState;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Reports the paused keys that a ring change takes from this node's queues, whoever made the change. A pause stays in its
+ * queue, so the key's new queue delivers it. On the catalog's loop.
+ */
+final class PauseWarnings {
+    /** One look at the queues serves all changes of this period. */
+    private static final long DELAY_MILLIS = 200;
+
+    private record Ring(VirtualHost vhost, ExchangeRecord exchange, ConsistentHashRouter router) {}
+
+    private final QueueContext context;
+    private final Loop loop;
+
+    /** The rings that have changed since the last look, each with its state before that. */
+    private final Map<Ring, RingState<RingMember>> changed = new LinkedHashMap<>();
+
+    PauseWarnings(QueueContext context) {
+        this.context = context;
+        this.loop = context.commands().loop();
+    }
+
+    /** A ring is about to change. */
+    void changing(VirtualHost vhost, ExchangeRecord exchange) {
+        if (exchange.router() instanceof ConsistentHashRouter router) {
+            if (changed.isEmpty()) {
+                loop.schedule(this::look, DELAY_MILLIS);
+            }
+            changed.putIfAbsent(new Ring(vhost, exchange, router), router.state());
+        }
+    }
+
+    private void look() {
+        Map<VirtualHost, List<QueueRecord>> pausing = new LinkedHashMap<>();
+        changed.forEach((ring, before) -> {
+            RingChange<RingMember> change = new RingChange<>(before, ring.router.state());
+            pausing.computeIfAbsent(ring.vhost, context.queues()::withPausedKeys)
+                    .forEach(queue -> ask(queue, ring, change));
+        });
+        changed.clear();
+    }
+
+    private void ask(QueueRecord queue, Ring ring, RingChange<RingMember> change) {
+        QueueLeader leader = context.queues().localQueue(queue.site().id());
+        if (leader == null) {
+            return;
+        }
+        Set<Destination> entrances = RingKey.entrancesOf(queue);
+        leader.keys().paused(loop, reply -> {
+            if (reply instanceof QueueReply.Answered<List<byte[]>> paused) {
+                Map<RingKey, Boolean> mayLeave = new LinkedHashMap<>(); // Keys without a hash share one answer.
+                long count = paused.value().stream()
+                        .map(key -> RingKey.of(ring.router, queue, entrances, key))
+                        .filter(key -> mayLeave.computeIfAbsent(key, unused -> key.mayLeave(change)))
+                        .count();
+                if (count > 0) {
+                    context.queues()
+                            .report(
+                                    queue,
+                                    new QueueEvent.PausesLeft(
+                                            ring.exchange.name(), change.after().epoch(), count));
+                }
+            }
+        });
+    }
+}

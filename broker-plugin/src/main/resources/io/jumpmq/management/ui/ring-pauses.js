@@ -1,0 +1,44 @@
+// The paused keys that a ring change would take from their queues, or has taken.
+
+import { h } from "./dom.js";
+import { counted, someOf } from "./format.js";
+import { confirm, warning } from "./parts.js";
+
+const named = key => `${key.key ?? `0x${key.hex}`} of ${key.queue}`;
+
+export function movesPausedKeys(preview) {
+    return preview.moved_paused_keys.length > 0;
+}
+
+/** Warns of the paused keys that a previewed change moves. */
+export function pauseWarning(preview) {
+    const keys = preview.moved_paused_keys;
+    const all = counted(keys.length + preview.moved_paused_keys_omitted, "paused key");
+    return (
+        keys.length > 0 &&
+        h(
+            "p",
+            { class: "problem" },
+            `${all} ${keys.every(key => key.certain) ? "will" : "may"} move: ${someOf(keys.map(named))}. `,
+            "A pause does not follow its key: the new queue delivers the key's later messages.",
+        )
+    );
+}
+
+/** Whether the change may go ahead. It asks only if paused keys move. */
+export async function acceptsPauses(preview) {
+    return !movesPausedKeys(preview) || confirm({ title: "Move paused keys?", told: [pauseWarning(preview)], button: "Move" });
+}
+
+/** The pauses that earlier changes have left behind; null if there is none. */
+export function pausesBanner(ring) {
+    const keys = ring.paused_keys.filter(key => key.left_behind);
+    if (keys.length === 0) {
+        return null;
+    }
+    return warning(
+        "pauses",
+        `The ring has moved ${counted(keys.length, "paused key")}: ${someOf(keys.map(named))}.`,
+        "A pause does not follow its key: pause it in its new queue, or resume it in the old one.",
+    );
+}
