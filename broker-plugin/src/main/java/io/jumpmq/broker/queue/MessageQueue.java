@@ -136,8 +136,8 @@ public final class MessageQueue {
         this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.intake = new Intake(ready, gate, feed, deliveries, deadLetters, storage, output, counters, window);
         this.lease = new Lease(consumers);
-        this.statistics =
-                new QueueStatistics(ready, unacked, consumers, deadLetters, forwarding, retries, storage, counters);
+        this.statistics = new QueueStatistics(
+                ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
         deadLetters.adopt(settings);
         lease.adopt(settings, nowMillis);
     }

@@ -35,6 +35,7 @@ public final class QueueStatistics {
     private final DeadLettering deadLetters;
     private final Forwarding forwarding;
     private final Retries retries;
+    private final OverdueDeliveries overdue;
     private final QueueStorage storage;
     private final QueueCounters counters;
     private final int pagedOutBytes;
@@ -46,6 +47,7 @@ public final class QueueStatistics {
             DeadLettering deadLetters,
             Forwarding forwarding,
             Retries retries,
+            OverdueDeliveries overdue,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -55,6 +57,7 @@ public final class QueueStatistics {
         this.deadLetters = deadLetters;
         this.forwarding = forwarding;
         this.retries = retries;
+        this.overdue = overdue;
         this.storage = storage;
         this.counters = counters;
     }
@@ -118,7 +121,7 @@ public final class QueueStatistics {
     }
 
     private boolean hasStuckKeys() {
-        return retries.figures().stuckKeys() > 0;
+        return overdue.addTo(retries.figures()).stuckKeys() > 0;
     }
 
     /** Updates an elastic queue's verdict, and its warnings about consumers. On the queue's loop. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -103,6 +104,10 @@ class LagTest {
         run(30, bad -> {});
         assertThatNoBucketHasMoved();
         assertThat(verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+
+        run(KeyOperations.OVERDUE_MILLIS / 1_000, bad -> {});
+        test.queue.reviewConsumers(test.now);
+        assertThat(verdict().kind()).isEqualTo(Kind.STUCK_KEYS);
     }
 
     @Test
