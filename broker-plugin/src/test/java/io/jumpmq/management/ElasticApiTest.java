@@ -102,6 +102,33 @@ class ElasticApiTest {
     }
 
     @Test
+    void aWeightCanGoBelowTheOthersDefault() throws Exception {
+        scene.join("fast", 1);
+        scene.join("slow", 1);
+        awaitColumn("buckets", "8", "8");
+        assertThat(run(0, "set QUEUE slow=0.33 --yes").out()).contains("1 → 1", "1 → 0.33", "25.0% of all keys move");
+        awaitColumn("weight", "1", "0.33");
+        awaitColumn("buckets", "12", "4");
+        assertThat(run(0, "preview QUEUE --add 1").out()).contains("0 → 1", "0.33 → 0.33");
+        assertThat(api.get("definitions").json().findValues("member_weights"))
+                .anyMatch(weights -> weights.path("slow").asDouble() == 0.33);
+
+        run(0, "set QUEUE --unset slow --yes");
+        awaitColumn("weight", "1", "1");
+        awaitColumn("buckets", "8", "8");
+    }
+
+    @Test
+    void theApiTheCommandAndTheGaugeGiveOneVerdict() throws Exception {
+        assertThat(members().at("/verdict/kind").asText()).isEqualTo("keeps_up");
+        assertThat(metric("needed_consumers")).isZero();
+        scene.publish(1, KEYS);
+        await().until(() -> metric("needed_consumers") == 1);
+        assertThat(members().at("/verdict/kind").asText()).isEqualTo("needs_consumers");
+        assertThat(run(0, "members QUEUE").out()).contains("The queue needs about 1 consumer.");
+    }
+
+    @Test
     void aPreviewEqualsTheJoinWhoseHandOversThenWait() throws Exception {
         scene.join("first", 1);
         scene.publish(1, KEYS);
@@ -192,7 +219,16 @@ class ElasticApiTest {
 
     @Test
     void badRequestsAreRefused() {
-        for (String weights : List.of("{}", "[1]", "{\"a\":0}", "{\"a\":1.5}", "{\"a\":10001}", "{\"\":1}")) {
+        for (String weights : List.of(
+                "{}",
+                "[1]",
+                "{\"a\":0}",
+                "{\"a\":1.5}",
+                "{\"a\":0.005}",
+                "{\"a\":-0.5}",
+                "{\"a\":1e999}",
+                "{\"a\":10001}",
+                "{\"\":1}")) {
             api.put(members + "/weights", "{\"weights\":" + weights + "}").expect(400);
         }
         for (String body : List.of("{\"add\":-1}", "{\"remove\":\"a\"}", "{\"remove\":[1]}", "{\"weights\":3}")) {

@@ -1,7 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import static io.jumpmq.broker.queue.settings.MemberOptions.MAX_WEIGHT;
-
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.List;
@@ -11,7 +10,7 @@ import java.util.TreeMap;
 /**
  * An operator's weight for a named member of an elastic queue. It overrides the weight that the member's consumer asks for.
  *
- * @param weight in a command, {@link #UNSET} removes the override
+ * @param weight see {@link Weights}. In a command, {@link #UNSET} removes the override
  */
 public record MemberWeight(String member, int weight) {
     public static final int UNSET = 0;
@@ -49,9 +48,17 @@ public record MemberWeight(String member, int weight) {
         if (fault != null) {
             throw refused("a weight needs a valid x-member-id: " + fault);
         }
-        if (weight < UNSET || weight > MAX_WEIGHT) {
-            throw refused("the weight of member '" + member + "' must be from 1 to " + MAX_WEIGHT + ", not " + weight);
+        if (weight != UNSET && !Weights.isValid(weight)) {
+            throw refused("the weight of member '" + member + "' must be " + Weights.RANGE + ", not "
+                    + Weights.valueOf(weight));
         }
+    }
+
+    /** The values of a queue's weights, in the order of the members' ids. */
+    public static Map<String, Number> valuesOf(QueueRecord queue) {
+        Map<String, Number> values = new TreeMap<>();
+        queue.memberWeights().forEach((id, weight) -> values.put(id, Weights.valueOf(weight)));
+        return values;
     }
 
     public static Change change(QueueRecord queue, Map<String, Integer> weights) {

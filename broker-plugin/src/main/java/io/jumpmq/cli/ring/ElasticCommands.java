@@ -3,6 +3,7 @@ package io.jumpmq.cli.ring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
@@ -10,11 +11,13 @@ import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.Keys;
 import io.jumpmq.cli.common.UsageException;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -144,14 +147,22 @@ public final class ElasticCommands {
         }
 
         /** The weights by member; null removes one. */
-        Map<String, @Nullable Integer> weights(List<String> pairs) {
-            Map<String, @Nullable Integer> weights = new LinkedHashMap<>(RingArguments.weights(pairs, 1));
+        Map<String, @Nullable Number> weights(List<String> pairs) {
+            Map<String, @Nullable Number> weights =
+                    new LinkedHashMap<>(RingArguments.weights(pairs, OfWeights::weight));
             for (String member : unset) {
                 if (weights.put(member, null) != null) {
                     throw new UsageException("both a weight and --unset given for " + member);
                 }
             }
             return weights;
+        }
+
+        private static Number weight(String member, String text) {
+            OptionalInt weight =
+                    text.matches("[0-9]{0,9}\\.?[0-9]{1,9}") ? Weights.of(new BigDecimal(text)) : OptionalInt.empty();
+            return Weights.valueOf(weight.orElseThrow(() -> new UsageException(
+                    "the weight of " + member + " must be " + Weights.RANGE + ", not '" + text + "'")));
         }
 
         void print(JsonNode preview) {
@@ -179,7 +190,7 @@ public final class ElasticCommands {
 
         @Override
         int run(LiveElasticQueue queue) {
-            Map<String, @Nullable Integer> weights = weights(pairs);
+            Map<String, @Nullable Number> weights = weights(pairs);
             if (add < 0) {
                 throw new UsageException("--add must not be negative");
             } else if (add == 0 && remove.isEmpty() && weights.isEmpty()) {
@@ -213,7 +224,7 @@ public final class ElasticCommands {
 
         @Override
         int run(LiveElasticQueue queue) {
-            Map<String, @Nullable Integer> weights = weights(pairs);
+            Map<String, @Nullable Number> weights = weights(pairs);
             if (weights.isEmpty()) {
                 throw new UsageException("no weights given; add at least one ID=WEIGHT or --unset ID");
             }

@@ -25,11 +25,11 @@ final class LiveElasticQueue {
         return client.get(path + "/locate?hex=" + HexFormat.of().formatHex(key));
     }
 
-    JsonNode preview(int add, List<String> remove, Map<String, @Nullable Integer> weights) {
+    JsonNode preview(int add, List<String> remove, Map<String, @Nullable Number> weights) {
         return client.post(path + "/preview", Map.of("add", add, "remove", remove, "weights", weights));
     }
 
-    void set(Map<String, @Nullable Integer> weights) {
+    void set(Map<String, @Nullable Number> weights) {
         client.put(path + "/weights?await=all", Map.of("weights", weights));
     }
 }

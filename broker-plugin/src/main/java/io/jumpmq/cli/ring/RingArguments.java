@@ -11,6 +11,7 @@ import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What arguments of commands about rings mean, and what to say when they mean nothing. */
@@ -64,11 +65,12 @@ public final class RingArguments {
     }
 
     public static Map<String, Integer> weights(List<String> weights) {
-        return weights(weights, 0);
+        return weights(weights, RingArguments::weight);
     }
 
-    static Map<String, Integer> weights(List<String> weights, int min) {
-        Map<String, Integer> wanted = new LinkedHashMap<>();
+    /** @param parser takes a name and the text of its weight */
+    static <W> Map<String, W> weights(List<String> weights, BiFunction<String, String, W> parser) {
+        Map<String, W> wanted = new LinkedHashMap<>();
         for (String text : weights) {
             int equals = text.lastIndexOf('=');
             if (equals < 1) {
@@ -79,23 +81,23 @@ public final class RingArguments {
                 throw new UsageException(
                         "a name must not exceed " + LONGEST_NAME + " bytes: " + name.substring(0, 40) + "…");
             }
-            if (wanted.put(name, weight(name, text.substring(equals + 1), min)) != null) {
+            if (wanted.put(name, parser.apply(name, text.substring(equals + 1))) != null) {
                 throw new UsageException("more than one weight given for " + name);
             }
         }
         return wanted;
     }
 
-    private static int weight(String name, String text, int min) {
+    private static int weight(String name, String text) {
         try {
             int weight = Integer.parseInt(text);
-            if (weight >= min && weight <= Ring.MAX_WEIGHT) {
+            if (weight >= 0 && weight <= Ring.MAX_WEIGHT) {
                 return weight;
             }
         } catch (NumberFormatException e) {
             // Said below.
         }
-        throw new UsageException("the weight of " + name + " must be a whole number from " + min + " to "
-                + Ring.MAX_WEIGHT + ", not '" + text + "'");
+        throw new UsageException("the weight of " + name + " must be a whole number from 0 to " + Ring.MAX_WEIGHT
+                + ", not '" + text + "'");
     }
 }

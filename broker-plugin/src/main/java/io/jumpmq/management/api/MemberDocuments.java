@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
@@ -42,7 +43,7 @@ final class MemberDocuments {
                 now.members().stream()
                         .map(member -> member(member, now, targets))
                         .toList());
-        map.put("weights", queue.memberWeights());
+        map.put("weights", MemberWeight.valuesOf(queue));
         map.put("buckets_moved", figures.bucketsMoved());
         map.put("buckets_waiting", waiting.size());
         map.put(
@@ -82,7 +83,7 @@ final class MemberDocuments {
         map.put("id", member.id());
         map.put("named", member.named());
         map.put("state", member.state().name().toLowerCase(Locale.ROOT));
-        map.put("weight", member.weight());
+        map.put("weight", shown(member.weight(), now.weightScale()));
         map.put("consumer_tags", member.consumerTags());
         map.put("buckets", member.buckets());
         map.put("share", (double) member.buckets() / now.buckets().size());
@@ -162,7 +163,7 @@ final class MemberDocuments {
                         .filter(member -> member.present() && now.load().hasOwners())
                         .map(Assignment.Member::id)
                         .distinct()
-                        .map(id -> comparison(id, before, after))
+                        .map(id -> comparison(id, now, preview))
                         .toList());
         map.put(
                 "unknown_members",
@@ -173,14 +174,20 @@ final class MemberDocuments {
         return map;
     }
 
-    private static Map<String, Object> comparison(String id, Assignment before, Assignment after) {
+    private static Map<String, Object> comparison(String id, ElasticSnapshot now, ElasticSnapshot.Preview preview) {
+        Assignment before = now.assignment();
+        Assignment after = preview.after();
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("id", id);
-        map.put("weight_before", weight(before, id));
-        map.put("weight_after", weight(after, id));
+        map.put("weight_before", shown(weight(before, id), now.weightScale()));
+        map.put("weight_after", shown(weight(after, id), preview.weightScale()));
         map.put("share_before", (double) before.bucketsOf(id) / before.bucketCount());
         map.put("share_after", (double) after.bucketsOf(id) / after.bucketCount());
         return map;
+    }
+
+    private static Number shown(int scaledWeight, int scale) {
+        return Weights.valueOf(Weights.unscaled(scaledWeight, scale));
     }
 
     /** 0 for a member that is not present. */

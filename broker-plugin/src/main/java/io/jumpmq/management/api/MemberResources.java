@@ -6,7 +6,7 @@ import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -135,12 +136,17 @@ public final class MemberResources {
         List<MemberWeight> all = new ArrayList<>();
         for (Map.Entry<String, JsonNode> entry : byMember.node().properties()) {
             JsonNode weight = entry.getValue();
-            if (!weight.isNull() && !(weight.isInt() && weight.intValue() > 0)) {
-                throw HttpError.badRequest("the weight of member '" + entry.getKey()
-                        + "' must be a whole number from 1 to " + MemberOptions.MAX_WEIGHT + ", or null to remove it");
-            }
-            all.add(new MemberWeight(entry.getKey(), weight.isNull() ? MemberWeight.UNSET : weight.intValue()));
+            OptionalInt parsed = weight.isNull() ? OptionalInt.of(MemberWeight.UNSET) : parse(weight);
+            all.add(new MemberWeight(
+                    entry.getKey(),
+                    parsed.orElseThrow(() -> HttpError.badRequest("the weight of member '" + entry.getKey()
+                            + "' must be " + Weights.RANGE + ", or null to remove it"))));
         }
         return all;
+    }
+
+    private static OptionalInt parse(JsonNode weight) {
+        boolean isFinite = weight.isNumber() && Double.isFinite(weight.doubleValue());
+        return isFinite ? Weights.of(weight.decimalValue()) : OptionalInt.empty();
     }
 }

@@ -3,6 +3,7 @@ package io.jumpmq.management.definitions;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -139,7 +140,7 @@ final class DefinitionExport {
     private static Map<String, @Nullable Object> queue(QueueRecord queue) {
         Map<String, @Nullable Object> map = Documents.queue(queue);
         if (!queue.memberWeights().isEmpty()) {
-            map.put("member_weights", queue.memberWeights());
+            map.put("member_weights", MemberWeight.valuesOf(queue));
         }
         return map;
     }

@@ -194,7 +194,7 @@ export class ElasticMembers {
                 title: "Weight",
                 numeric: true,
                 minor: true,
-                cell: member => [count(member.weight), Object.hasOwn(weights, member.id) && h("small", null, " (operator)")],
+                cell: member => [member.weight < 1 ? String(member.weight) : count(member.weight), Object.hasOwn(weights, member.id) && h("small", null, " (operator)")],
             },
             { title: "Ready", numeric: true, cell: member => count(member.messages_ready) },
             { title: "Unacked", numeric: true, minor: true, cell: member => count(member.messages_unacknowledged) },

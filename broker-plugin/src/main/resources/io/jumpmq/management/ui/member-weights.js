@@ -15,12 +15,12 @@ function effect({ moved, messages_moved, moved_message_share, moved_hot_keys = [
 
 export function memberWeightForm(view, path) {
     const member = textInput({ required: true });
-    const weight = textInput({ type: "number", min: 1, max: 10_000 });
+    const weight = textInput({ type: "number", min: 0.01, max: 10_000, step: 0.01 });
     return form({
         button: "Preview…",
         fields: [
             field("Member id", member, "Its x-member-id."),
-            field("Member weight", weight, "Leave empty to return to the consumer’s own weight."),
+            field("Member weight", weight, "A whole number, or a fraction below 1. Leave empty to return to the consumer’s own weight."),
         ],
         submit: async () => {
             const body = { weights: { [member.value]: weight.value === "" ? null : Number(weight.value) } };

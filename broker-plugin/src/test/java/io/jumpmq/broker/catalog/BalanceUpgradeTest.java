@@ -3,17 +3,21 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.decision.ElasticUpgrade;
 import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.Weights;
+import java.math.BigDecimal;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A node of release 0.2.0 never meets a balance that it cannot read. */
+/** A node of release 0.2.0 never meets a balance or a weight that it cannot read. */
 class BalanceUpgradeTest {
     private static final Member SECOND = new Member(NodeId.of(9, 9), "n2", "two", 1, "0.2.0");
     private static final Command ADMIT_OLD = new Command.AdmitMember(SECOND, 5);
@@ -48,6 +52,21 @@ class BalanceUpgradeTest {
     @Test
     void anOlderNodeCannotJoinOnceAQueueUsesAuto() {
         catalog.queue("q", AUTO);
+        assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
+    }
+
+    @Test
+    void aWeightBelowOneWaitsForTheUpgradeAndThenKeepsOlderNodesOut() {
+        int half = Weights.of(new BigDecimal("0.5")).orElseThrow();
+        Command weigh = new Command.SetMemberWeights(CatalogUnderTest.V, "q", List.of(new MemberWeight("a", half)));
+        catalog.queue("q", Map.of("x-elastic", true));
+        catalog.run(ADMIT_OLD);
+        assertThatThrownBy(() -> ElasticUpgrade.requireProposable(weigh, catalog.catalog))
+                .hasMessageContaining("finish the upgrade");
+
+        catalog.run(UPGRADE);
+        ElasticUpgrade.requireProposable(weigh, catalog.catalog);
+        catalog.run(weigh);
         assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
     }
 

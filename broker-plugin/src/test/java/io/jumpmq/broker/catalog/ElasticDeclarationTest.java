@@ -182,7 +182,7 @@ class ElasticDeclarationTest {
     void weightsAreBounded() {
         catalog.queue("q", ELASTIC);
         assertRefused(() -> catalog.run(weight("a", 10_001)), "from 1 to 10000");
-        assertRefused(() -> catalog.run(weight("a", -1)), "from 1 to 10000");
+        assertRefused(() -> catalog.run(weight("a", -100)), "from 1 to 10000");
         assertRefused(() -> catalog.run(weight("", 1)), "1 to 255 bytes");
         assertRefused(() -> catalog.run(weight("a\n", 1)), "control characters");
         assertRefused(() -> catalog.run(weight("é".repeat(128), 1)), "255 bytes");

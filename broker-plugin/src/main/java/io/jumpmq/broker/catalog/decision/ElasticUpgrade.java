@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.ElasticArguments;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.Collections;
@@ -18,6 +19,9 @@ import java.util.Collections;
 public final class ElasticUpgrade {
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has elastic queues. */
     private static final int VERSION = 4;
+
+    /** The first version in which a weight may be a fraction. */
+    private static final int FRACTIONS = 6;
 
     private ElasticUpgrade() {}
 
@@ -35,6 +39,13 @@ public final class ElasticUpgrade {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "elastic queues are not supported by all nodes of the cluster: finish the upgrade first");
+        }
+        if (command instanceof Command.SetMemberWeights set
+                && set.weights().stream().anyMatch(one -> Weights.isFraction(one.weight()))
+                && !catalog.cluster().allKnow(FRACTIONS)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "weights below 1 are not supported by all nodes of the cluster: finish the upgrade first");
         }
     }
 
@@ -59,6 +70,15 @@ public final class ElasticUpgrade {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesThem)) {
             throw AdmissionRefusal.unsupported(command, "elastic queues");
         }
+        if (command.catalogVersion() < FRACTIONS && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesFractions)) {
+            throw AdmissionRefusal.unsupported(command, "weights below 1");
+        }
+    }
+
+    private static boolean usesFractions(VirtualHost vhost) {
+        return vhost.queues().stream()
+                .flatMap(queue -> queue.memberWeights().values().stream())
+                .anyMatch(Weights::isFraction);
     }
 
     private static boolean usesThem(VirtualHost vhost) {

@@ -88,7 +88,13 @@ public final class ElasticStatistics {
             members.add(describe(
                     ready, member, backlogs.getOrDefault(member.id(), 0), unsettled.getOrDefault(member.id(), 0), age));
         }
-        return new ElasticSnapshot(assignment, members, buckets, figures(ready, hasStuckKeys), load(ready));
+        return new ElasticSnapshot(
+                assignment,
+                ready.members.roster.weightScale(),
+                members,
+                buckets,
+                figures(ready, hasStuckKeys),
+                load(ready));
     }
 
     private static ElasticLoad load(BucketBacklog ready) {

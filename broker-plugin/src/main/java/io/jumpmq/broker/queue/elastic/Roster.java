@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Balancer;
@@ -37,6 +38,9 @@ public final class Roster {
     private ElasticSettings settings;
     private Assignment assignment;
 
+    /** The {@linkplain Weights scale} of the assignment's weights. */
+    private int scale;
+
     /** The traffic that the next review balances. */
     private @Nullable Traffic unbalanced;
 
@@ -55,6 +59,11 @@ public final class Roster {
         this.tables = tables;
         this.events = events;
         this.assignment = Assignment.empty(settings.buckets());
+        this.scale = settings.weightScale();
+    }
+
+    int weightScale() {
+        return scale;
     }
 
     public Assignment assignment() {
@@ -142,6 +151,8 @@ public final class Roster {
 
     private void reassign(long nowMillis) {
         Assignment before = assignment;
+        int scaleBefore = scale;
+        scale = settings.weightScale();
         Assignment.Edit edit = before.edit();
         Map<String, Long> inGrace = new HashMap<>();
         for (Assignment.Member member : before.members()) {
@@ -149,7 +160,7 @@ public final class Roster {
                 long since = disconnectedAt.getOrDefault(member.id(), nowMillis);
                 if (member.named() && later(since, settings.graceMillis()) > nowMillis) {
                     inGrace.put(member.id(), since);
-                    edit.join(member.id(), weightOf(member.id(), member.weight()), true);
+                    edit.join(member.id(), weightOf(member.id(), Weights.unscaled(member.weight(), scaleBefore)), true);
                 } else {
                     edit.leave(member.id(), nowMillis);
                 }
@@ -196,7 +207,7 @@ public final class Roster {
     }
 
     private int weightOf(String id, int ownWeight) {
-        return settings.operatorWeights().getOrDefault(id, ownWeight);
+        return Weights.scaled(settings.operatorWeights().getOrDefault(id, ownWeight), scale);
     }
 
     /** When the next grace period ends, or the next absent member is forgotten. */

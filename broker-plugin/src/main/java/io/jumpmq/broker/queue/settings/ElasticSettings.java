@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param bucketPrefetch how many unsettled deliveries a bucket may have; 0: any number
  * @param graceMillis how long the buckets of a named member wait for it after its last consumer has left
  * @param ttlMillis how long an absent named member is remembered after that
- * @param operatorWeights by member id; these override the consumers' own weights
+ * @param operatorWeights by member id, as {@link Weights}; these override the consumers' own weights
  */
 public record ElasticSettings(
         int buckets,
@@ -29,6 +29,11 @@ public record ElasticSettings(
 
     public ElasticSettings {
         operatorWeights = Map.copyOf(operatorWeights);
+    }
+
+    /** See {@link Weights}. */
+    public int weightScale() {
+        return Weights.scaleOf(operatorWeights.values());
     }
 
     /** Balanced by keys. */

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.stats;
 
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.hash.ElasticHash;
 import java.util.ArrayList;
@@ -16,11 +17,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * An elastic queue at one moment, for operators. Immutable, so any thread may look up keys and compute previews on it.
  *
+ * @param weightScale the {@linkplain Weights scale} of the assignment's weights
  * @param members the present and the remembered members, the oldest first
  * @param buckets by number
  */
 public record ElasticSnapshot(
-        Assignment assignment, List<Member> members, List<Bucket> buckets, ElasticFigures figures, ElasticLoad load) {
+        Assignment assignment,
+        int weightScale,
+        List<Member> members,
+        List<Bucket> buckets,
+        ElasticFigures figures,
+        ElasticLoad load) {
     private static final int MAX_REASSIGNMENTS = 50;
 
     /** Whether a member receives messages. */
@@ -36,7 +43,7 @@ public record ElasticSnapshot(
      * One member.
      *
      * @param id its {@code x-member-id}, or a generated id if it is not {@code named}
-     * @param weight the weight in force
+     * @param weight the weight in force, as in the assignment
      * @param consumerWeight the {@code x-weight} of its active consumer; 0 if it is absent
      * @param consumerTags its active consumer, and then those that stand by
      * @param ready the ready messages in its buckets
@@ -76,6 +83,7 @@ public record ElasticSnapshot(
      */
     public record Preview(
             Assignment after,
+            int weightScale,
             int bucketsMoved,
             long messagesMoved,
             double loadMoved,
@@ -107,6 +115,7 @@ public record ElasticSnapshot(
                 .toList();
         return new ElasticSnapshot(
                 assignment,
+                weightScale,
                 members,
                 buckets,
                 figures,
@@ -146,16 +155,22 @@ public record ElasticSnapshot(
             leaves.add(edit -> edit.leave(id, Long.MAX_VALUE));
         }
         Assignment after = applied(assignment, leaves);
+        Map<String, Integer> wanted = new HashMap<>(weights);
+        after.members().stream()
+                .filter(Assignment.Member::present)
+                .forEach(member -> wanted.putIfAbsent(member.id(), Weights.unscaled(member.weight(), weightScale)));
+        int scale = Weights.scaleOf(wanted.values());
         Assignment.Edit edit = after.edit();
         for (Assignment.Member member : after.members()) {
-            if (member.present()) {
-                edit.join(member.id(), weights.getOrDefault(member.id(), member.weight()), member.named());
+            Integer weight = wanted.get(member.id());
+            if (member.present() && weight != null) {
+                edit.join(member.id(), Weights.scaled(weight, scale), member.named());
             }
         }
         List<Consumer<Assignment.Edit>> joins = new ArrayList<>();
         for (int i = 1; i <= add; i++) {
             String id = MemberOptions.ANONYMOUS_PREFIX + "new-" + i;
-            joins.add(next -> next.join(id, 1, false));
+            joins.add(next -> next.join(id, scale, false));
         }
         after = applied(edit.apply(), joins);
         BitSet moved = new BitSet();
@@ -164,6 +179,7 @@ public record ElasticSnapshot(
         }
         return new Preview(
                 after,
+                scale,
                 moved.cardinality(),
                 moved.stream().mapToLong(bucket -> buckets.get(bucket).ready).sum(),
                 Math.min(1, moved.stream().mapToDouble(load.traffic()::share).sum()),

@@ -1,0 +1,63 @@
+package io.jumpmq.broker.queue.settings;
+
+import java.math.BigDecimal;
+import java.util.Collection;
+import java.util.OptionalInt;
+
+/**
+ * The weights of an elastic queue's members: whole numbers, or fractions from 0.01 to 0.99. A weight is kept in an
+ * {@code int}, a fraction as its negated hundredths, because the catalog's encoding cannot change.
+ *
+ * <p>An assignment takes only whole numbers. So while a queue has a fraction, its <i>scale</i> is 100, and all weights
+ * in its assignment are multiplied by that.
+ */
+public final class Weights {
+    /** The valid weights, in words. */
+    public static final String RANGE =
+            "a whole number from 1 to " + MemberOptions.MAX_WEIGHT + " or a fraction from 0.01 to 0.99";
+
+    private static final int HUNDREDTHS = 100;
+
+    private Weights() {}
+
+    /** The weight with this value; empty if that is not in the {@link #RANGE}. */
+    public static OptionalInt of(BigDecimal value) {
+        try {
+            boolean isFraction = value.compareTo(BigDecimal.ONE) < 0;
+            int weight = isFraction ? -value.scaleByPowerOfTen(2).intValueExact() : value.intValueExact();
+            return value.signum() > 0 && isValid(weight) ? OptionalInt.of(weight) : OptionalInt.empty();
+        } catch (ArithmeticException e) {
+            return OptionalInt.empty();
+        }
+    }
+
+    public static boolean isValid(int weight) {
+        return weight > -HUNDREDTHS && weight != 0 && weight <= MemberOptions.MAX_WEIGHT;
+    }
+
+    public static boolean isFraction(int weight) {
+        return weight < 0;
+    }
+
+    /** An {@link Integer}, or a {@link Double} for a fraction. */
+    public static Number valueOf(int weight) {
+        return isFraction(weight) ? (Number) (-weight / (double) HUNDREDTHS) : (Number) weight;
+    }
+
+    /** The scale of a queue whose operator has set these weights. */
+    public static int scaleOf(Collection<Integer> weights) {
+        return weights.stream().anyMatch(Weights::isFraction) ? HUNDREDTHS : 1;
+    }
+
+    /** The number that stands for a weight in an assignment. At the scale 100, a weight above 100 counts as 100. */
+    public static int scaled(int weight, int scale) {
+        return isFraction(weight)
+                ? Math.max(1, -weight * scale / HUNDREDTHS)
+                : Math.min(MemberOptions.MAX_WEIGHT, weight * scale);
+    }
+
+    /** The weight that a number in an assignment stands for. */
+    public static int unscaled(int number, int scale) {
+        return number < scale ? -number : number / scale;
+    }
+}
