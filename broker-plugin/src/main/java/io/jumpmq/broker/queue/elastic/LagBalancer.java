@@ -31,10 +31,10 @@ final class LagBalancer {
     private static final double MAX_TARGET = 0.95;
 
     /** A member gives buckets only if it is so far above the target level. */
-    private static final double MARGIN = 0.1;
+    private static final double MARGIN = 0.05;
 
     /** A member takes buckets back until it has this share of the load of their owners. */
-    private static final double RECLAIMED_LOAD = 0.9;
+    private static final double RECLAIMED_LOAD = 0.85;
 
     /** What a member that keeps up takes in one round even at the target level: a thread pool always seems to be there. */
     private static final double PROBE = 0.05;

@@ -35,8 +35,8 @@ final class LagMeter {
     private static final int CLOCK_MILLIS = 2;
 
     // In tolerances.
-    private static final int PACE_WINDOW = 15;
-    private static final int RATE_WINDOW = 30;
+    private static final int PACE_WINDOW = 30;
+    private static final int RATE_WINDOW = 60;
     private static final int STALL = 5;
 
     /**
@@ -220,6 +220,9 @@ final class LagMeter {
         member.isSlow = 1_000 / lag.capacity > SLOW * 1_000 / capacity + CLOCK_MILLIS;
         lag.isStalled = isStalled(lag);
         lag.isBehind = lag.millis > toleranceMillis || lag.isStalled;
+        if (lag.isStalled) {
+            member.pace.stalled(nowMillis);
+        }
         if (lag.isBehind) {
             member.behindAtMillis = nowMillis;
         }

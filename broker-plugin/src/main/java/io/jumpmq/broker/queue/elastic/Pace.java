@@ -33,6 +33,7 @@ final class Pace {
 
     private boolean wasAwaited;
     private long silentMillis;
+    private long stalledMillis = Long.MIN_VALUE;
 
     /** Counts an acknowledgement. Messages that are acknowledged together count as equally costly. */
     void acknowledged(BucketDemand demand, long deliveredMillis, long nowMillis) {
@@ -46,7 +47,7 @@ final class Pace {
         reachedMillis = Math.max(reachedMillis, deliveredMillis);
         roundWork += cost;
         roundBusyMillis += took;
-        roundLatencyMillis += cost * (nowMillis - deliveredMillis);
+        roundLatencyMillis += deliveredMillis < stalledMillis ? 0 : cost * (nowMillis - deliveredMillis);
         roundBatchSumMillis += batchMillis;
     }
 
@@ -76,6 +77,11 @@ final class Pace {
         roundBatchSumMillis = 0;
         roundBusyMillis = 0;
         roundLatencyMillis = 0;
+    }
+
+    /** The member is stalled. What it holds now will not count against its latency, so that it can get its share back. */
+    void stalled(long nowMillis) {
+        stalledMillis = nowMillis;
     }
 
     boolean isKnown() {
