@@ -175,6 +175,48 @@ class DeduplicationApiTest {
     }
 
     @Test
+    void aQueueThatNamesAHeaderIgnoresAllOtherIds() throws Exception {
+        Map<String, Object> arguments = Map.of("x-deduplication-window", 3_600_000, "x-deduplication-header", "order");
+        channel.queueDeclare("q", true, false, false, arguments);
+        publish("q", Map.of("order", 17));
+        stop();
+        start();
+
+        publish("q", Map.of("order", "17"));
+        assertThat(channel.messageCount("q")).isOne();
+        publish("q", Map.of("order", 18));
+        publish("q", Map.of("x-deduplication-header", "17"));
+        publish("q", Map.of("x-deduplication-header", "17"));
+        assertThat(channel.messageCount("q")).isEqualTo(4);
+
+        channel.basicGet("q", false);
+        publish("q", Map.of("order", 17));
+        publish("q", Map.of("order", 18));
+        assertThat(channel.messageCount("q")).as("with the holder's copy").isEqualTo(4);
+    }
+
+    /** All have the same message id. */
+    private void publish(String queue, Map<String, Object> headers) throws Exception {
+        AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                .messageId("same")
+                .headers(headers)
+                .deliveryMode(2)
+                .build();
+        channel.basicPublish("", queue, properties, new byte[1]);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+    }
+
+    @Test
+    void aHeaderNameMustBeShortText() {
+        for (Object name : List.of("", "x".repeat(256), true, new byte[] {1}, List.of("a"))) {
+            Map<String, Object> arguments = Map.of("x-deduplication-header", name);
+            assertThatThrownBy(() -> connection.createChannel().queueDeclare("q", true, false, false, arguments))
+                    .cause()
+                    .hasMessageContainingAll("406", "x-deduplication-header", "a name of 1 to 255 bytes");
+        }
+    }
+
+    @Test
     void anInvalidWindowIsRefusedAndThePluginsArgumentNamesThisOne() throws Exception {
         for (Object window : List.of(0, -1, "soon", 1.5, true, Long.MAX_VALUE)) {
             Map<String, Object> arguments = Map.of("x-deduplication-window", window);

@@ -141,7 +141,10 @@ public final class QueueArguments {
 
     private DeduplicationSettings deduplication() {
         long window = QueueOption.DEDUPLICATION_WINDOW.value(arguments, policy) instanceof Long millis ? millis : 0;
-        return new DeduplicationSettings(window, IdSource.DEFAULT);
+        IdSource ids = QueueOption.DEDUPLICATION_HEADER.value(arguments, policy) instanceof String header
+                ? new IdSource(header)
+                : IdSource.DEFAULT;
+        return new DeduplicationSettings(window, ids);
     }
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */

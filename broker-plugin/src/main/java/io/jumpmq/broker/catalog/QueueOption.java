@@ -4,6 +4,8 @@ import static io.jumpmq.broker.catalog.ArgumentReader.MAX_MILLIS;
 
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
+import io.jumpmq.value.ShortString;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,17 +17,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue arguments of catalog version 5. Each is also a policy key, and accepts numbers as text. Earlier releases
+ * The queue arguments since catalog version 5. Each is also a policy key, and accepts numbers as text. Earlier releases
  * stored them unchecked, so only a new declaration is refused for an invalid value; a stored one has no effect.
  */
 public enum QueueOption {
     BALANCE("balance", Values.words(Balance.TEXTS.toArray(String[]::new))),
     DEDUPLICATION_WINDOW("deduplication-window", Values.integers(1, MAX_MILLIS)),
+    DEDUPLICATION_HEADER("deduplication-header", Values.names(), 6),
     RETRY_TYPE("delayed-retry-type", Values.words("disabled", "all", "failed", "returned")),
     RETRY_MIN("delayed-retry-min", Values.integers(0, MAX_MILLIS)),
     RETRY_MAX("delayed-retry-max", Values.integers(0, MAX_MILLIS)),
     RETRY_MULTIPLIER("delayed-retry-multiplier", Values.decimals(1, 1_000)),
     ON_DELIVERY_LIMIT("on-delivery-limit", Values.words("dead-letter", "pause"));
+
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has options. */
+    public static final int FIRST_VERSION = 5;
 
     static final List<String> NAMES =
             Stream.of(values()).map(QueueOption::argument).toList();
@@ -40,6 +46,12 @@ public enum QueueOption {
         static Values words(String... words) {
             return new Values(
                     "one of " + String.join(", ", words), text -> List.of(words).contains(text) ? text : null);
+        }
+
+        static Values names() {
+            return new Values(
+                    "a name of 1 to " + ShortString.MAX_BYTES + " bytes",
+                    text -> !text.isEmpty() && ShortString.fits(text) ? text : null);
         }
 
         static Values integers(long min, long max) {
@@ -64,9 +76,25 @@ public enum QueueOption {
     @SuppressWarnings("ImmutableEnumChecker") // The parsers have no state.
     private final Values valid;
 
+    private final int version;
+
     QueueOption(String key, Values valid) {
+        this(key, valid, FIRST_VERSION);
+    }
+
+    QueueOption(String key, Values valid, int version) {
         this.key = key;
         this.valid = valid;
+        this.version = version;
+    }
+
+    /** The first catalog version that has this option. */
+    public int version() {
+        return version;
+    }
+
+    public String key() {
+        return key;
     }
 
     /** The option with this policy key; null if there is none. */
@@ -84,7 +112,8 @@ public enum QueueOption {
     /** A {@link String}, {@link Long} or {@link Double}; null if the value is absent or invalid. */
     @Nullable
     Object parse(@Nullable Object given) {
-        return valid.parser.apply(String.valueOf(given));
+        boolean isTextOrNumber = given instanceof String || given instanceof LongString || given instanceof Number;
+        return isTextOrNumber ? valid.parser.apply(String.valueOf(given)) : null;
     }
 
     String whyInvalid(@Nullable Object given) {
@@ -121,9 +150,16 @@ public enum QueueOption {
         return faults;
     }
 
+    /** A node ignores the options of later versions, so no node checks them while it is a member. */
+    private static List<QueueOption> knownTo(ClusterRecord cluster) {
+        return Stream.of(values())
+                .filter(option -> cluster.allKnow(option.version))
+                .toList();
+    }
+
     /** Refuses a new queue with an invalid value (406). */
-    public static void requireValid(Change.QueueDeclared declared) {
-        for (QueueOption option : values()) {
+    public static void requireValid(Change.QueueDeclared declared, ClusterRecord cluster) {
+        for (QueueOption option : knownTo(cluster)) {
             String fault = option.fault(declared.arguments());
             if (fault != null) {
                 throw new ArgumentReader(declared, NAMES).invalid(option.argument(), fault);
@@ -132,8 +168,8 @@ public enum QueueOption {
     }
 
     /** A declaration of an existing queue may omit an option, but not give it another value (406). */
-    public static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
-        for (QueueOption option : values()) {
+    public static void requireEquivalent(FieldTable arguments, QueueRecord existing, ClusterRecord cluster) {
+        for (QueueOption option : knownTo(cluster)) {
             String name = option.argument();
             Object value = option.parse(arguments.get(name));
             if (arguments.has(name)

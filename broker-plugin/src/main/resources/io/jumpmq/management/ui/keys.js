@@ -7,6 +7,7 @@ export const LIMITS = {
     "max-length-bytes": ["number", "The maximum total size of ready messages, in bytes."],
     "delivery-limit": ["number", "Quorum and elastic queues: the maximum number of redeliveries of a message."],
     "deduplication-window": ["number", "Discards a message whose id was accepted within this many milliseconds."],
+    "deduplication-header": ["text", "The header that holds a message's id for the deduplication window."],
     overflow: ["text", "What a full queue does: drop-head, reject-publish or reject-publish-dlx."],
 };
 

@@ -179,9 +179,17 @@ class EffectsTest {
                 new Effect(
                         5,
                         Map.of(),
-                        QueueSettings::deduplicationMillis,
+                        settings -> settings.deduplication().windowMillis(),
                         5L,
                         "management.DeduplicationApiTest#aPolicyTurnsItOnAndIdsSurviveRestartsAndAPurge"));
+        effects.put(
+                "x-deduplication-header",
+                new Effect(
+                        "order",
+                        Map.of("x-deduplication-window", 5),
+                        settings -> settings.deduplication().ids().header(),
+                        "order",
+                        "management.DeduplicationApiTest#aQueueThatNamesAHeaderIgnoresAllOtherIds"));
         effects.put("x-delayed-retry-type", retry("all", RetrySettings::type, RetrySettings.Type.ALL));
         effects.put("x-delayed-retry-min", retry(5, RetrySettings::minMillis, 5L));
         effects.put("x-delayed-retry-max", retry(5, RetrySettings::maxMillis, 5L));

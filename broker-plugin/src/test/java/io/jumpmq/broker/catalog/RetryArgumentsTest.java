@@ -117,6 +117,19 @@ class RetryArgumentsTest {
     }
 
     @Test
+    void eachOptionWaitsForItsOwnVersion() {
+        Command policy = policy(Map.of("deduplication-header", "order"));
+        foundCluster();
+        catalog.run(new Command.AdmitMember(SECOND, 5));
+
+        catalog.queue("unchecked", Map.of("x-deduplication-header", ""));
+        assertThatThrownBy(() -> catalog.queue("q", Map.of("x-deduplication-window", 0)))
+                .hasMessageContaining("x-deduplication-window");
+        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
+                .hasMessageContaining("finish the upgrade");
+    }
+
+    @Test
     void whatAnOlderNodeCannotReadWaitsForTheUpgrade() {
         Map<String, Object> limited = Map.of("x-elastic", true, "x-delivery-limit", 3);
         Command policy = policy(Map.of("delayed-retry-min", 1));

@@ -21,9 +21,6 @@ import java.util.stream.Stream;
  * delivery limit.
  */
 public final class OptionUpgrade {
-    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has the options. */
-    private static final int VERSION = 5;
-
     /** The first version that has {@link Balance#AUTO}. An older node refuses it in a declaration, and cannot read it in a policy. */
     private static final int AUTO_BALANCE = 6;
 
@@ -31,10 +28,13 @@ public final class OptionUpgrade {
 
     /** Refuses a policy that a member could not read (406), before it enters the cluster's log. */
     public static void requireProposable(Command command, ClusterRecord cluster) {
-        if (command instanceof Command.SetPolicy set && !cluster.allKnow(VERSION)) {
-            optionsOf(set.policy()).findFirst().ifPresent(key -> {
-                throw unsupported("the policy key " + key);
-            });
+        if (command instanceof Command.SetPolicy set) {
+            optionsOf(set.policy())
+                    .filter(option -> !cluster.allKnow(option.version()))
+                    .findFirst()
+                    .ifPresent(option -> {
+                        throw unsupported("the policy key " + option.key());
+                    });
         }
         if (command instanceof Command.SetPolicy set && isAuto(set.policy()) && !cluster.allKnow(AUTO_BALANCE)) {
             throw unsupported("the balance auto");
@@ -42,8 +42,8 @@ public final class OptionUpgrade {
     }
 
     static void requireValid(Change.QueueDeclared declared, ClusterRecord cluster) {
-        if (cluster.allKnow(VERSION)) {
-            QueueOption.requireValid(declared);
+        if (cluster.allKnow(QueueOption.FIRST_VERSION)) {
+            QueueOption.requireValid(declared, cluster);
             if (isAuto(declared.arguments()) && !cluster.allKnow(AUTO_BALANCE)) {
                 throw unsupported("x-balance=auto");
             }
@@ -52,15 +52,9 @@ public final class OptionUpgrade {
         }
     }
 
-    static void requireEquivalent(FieldTable arguments, QueueRecord existing, ClusterRecord cluster) {
-        if (cluster.allKnow(VERSION)) {
-            QueueOption.requireEquivalent(arguments, existing);
-        }
-    }
-
     /** A node that was alone so far may use the options although its cluster's catalog version is still low. */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
-        if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(OptionUpgrade::isUnreadable)) {
+        if (catalog.vhosts().stream().anyMatch(vhost -> isUnreadable(vhost, command.catalogVersion()))) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
         // While an older node is a member, it would decide otherwise.
@@ -84,18 +78,21 @@ public final class OptionUpgrade {
         return Balance.AUTO.text().equals(policy.definition().get("balance"));
     }
 
-    private static boolean isUnreadable(VirtualHost vhost) {
-        return vhost.queues().stream()
-                        .anyMatch(queue -> limitsClassicQueue(queue.arguments())
-                                || queue.settings().deduplicationMillis() > 0)
+    private static boolean isUnreadable(VirtualHost vhost, int version) {
+        return (version < QueueOption.FIRST_VERSION && vhost.queues().stream().anyMatch(OptionUpgrade::needsOptions))
                 || vhost.policies().stream()
                         .flatMap(OptionUpgrade::optionsOf)
-                        .findAny()
-                        .isPresent();
+                        .anyMatch(option -> option.version() > version);
     }
 
-    private static Stream<String> optionsOf(Policy policy) {
-        return policy.definition().keySet().stream().filter(QueueOption.KEYS::contains);
+    private static boolean needsOptions(QueueRecord queue) {
+        return limitsClassicQueue(queue.arguments())
+                || queue.settings().deduplication().isEnabled();
+    }
+
+    private static Stream<QueueOption> optionsOf(Policy policy) {
+        return Stream.of(QueueOption.values())
+                .filter(option -> policy.definition().containsKey(option.key()));
     }
 
     private static boolean limitsClassicQueue(FieldTable arguments) {

@@ -13,6 +13,7 @@ import io.jumpmq.broker.catalog.ExchangeTypes;
 import io.jumpmq.broker.catalog.HoldingNames;
 import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.QueueArguments;
+import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -144,7 +145,7 @@ final class Topology {
             if (knowsElastic) {
                 ElasticArguments.requireEquivalent(declare.arguments(), existing);
             }
-            OptionUpgrade.requireEquivalent(declare.arguments(), existing, cluster);
+            QueueOption.requireEquivalent(declare.arguments(), existing, cluster);
             return List.of();
         }
         requireShort("queue name", declare.name());

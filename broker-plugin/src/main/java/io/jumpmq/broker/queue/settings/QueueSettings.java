@@ -106,10 +106,6 @@ public record QueueSettings(
         return elastic != null || retry.isEnabled();
     }
 
-    public long deduplicationMillis() {
-        return deduplication.windowMillis();
-    }
-
     /** Whether they differ in nothing that is fixed when a queue is declared. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable
