@@ -2,7 +2,9 @@ package io.jumpmq.simulation;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NaiveQueue {
     private static final long SUCCESSOR_WAIT_MILLIS = 1_000;
+    private static final long ALONE_MILLIS = 5_000;
     private static final int URGENT_PRIORITY = 5;
     private static final Comparator<Message> OLDEST_FIRST = Comparator.comparingInt(message -> message.id);
 
@@ -29,6 +32,9 @@ final class NaiveQueue {
 
         /** It survived a crash, so the broker cannot know whether it was delivered. */
         boolean recovered;
+
+        /** It was with a worker that died, and no consumer has settled it since. */
+        boolean isSuspect;
 
         private boolean requeued;
         private @Nullable Consumer holder;
@@ -54,7 +60,8 @@ final class NaiveQueue {
 
     /**
      * A quorum queue is over its length limit while one of its two heads has expired. The rules do not say which goes first, and the
-     * broker starts with the head that it has in memory.
+     * broker starts with the head that it has in memory. Or a worker dies in a way that the model
+     * {@linkplain #complicatesDeath cannot follow}; {@code ElasticStory} covers those.
      */
     static final class UnspecifiedException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -80,6 +87,9 @@ final class NaiveQueue {
     /** Cancelled single active consumers, whose successor waits. */
     private final List<Cancelled> cancelled = new ArrayList<>();
 
+    /** The suspect that each consumer has got alone. */
+    private final Map<Consumer, Trial> trials = new HashMap<>();
+
     private QueueRules rules;
     private @Nullable Consumer active;
     private boolean hasDeadLetterRoute = true;
@@ -87,6 +97,8 @@ final class NaiveQueue {
 
     /** How many messages have left a quorum queue's backlog for the first time since the start. */
     private int turns;
+
+    private record Trial(Message suspect, long untilMillis) {}
 
     private record Cancelled(Consumer consumer, long untilMillis) {}
 
@@ -142,9 +154,14 @@ final class NaiveQueue {
     }
 
     void requeue(List<Message> messages) {
+        messages.forEach(message -> message.isSuspect = false);
+        restore(messages, message -> true);
+    }
+
+    private void restore(List<Message> messages, Predicate<Message> hasFailed) {
         for (Message message : messages) {
             release(message);
-            if (++message.failures > rules.deliveryLimit()) {
+            if (hasFailed.test(message) && ++message.failures > rules.deliveryLimit()) {
                 die(message, "delivery_limit");
             } else {
                 message.requeued = true;
@@ -170,16 +187,37 @@ final class NaiveQueue {
         if (consumer.equals(active)) {
             cancelled.add(new Cancelled(consumer, nowMillis + SUCCESSOR_WAIT_MILLIS));
         }
-        closeChannel(consumer, List.of());
+        closeChannel(consumer, List.of(), List.of());
     }
 
-    /** The consumer leaves and the messages return in one step. */
-    void closeChannel(@Nullable Consumer consumer, List<Message> held) {
+    /** Whether the consumer that has this message was cancelled. */
+    boolean isCancelled(Message message) {
+        return message.holder != null && !consumers.contains(message.holder);
+    }
+
+    /**
+     * Whether the model cannot follow a worker that dies with this and other deliveries. A suspect would go into a further
+     * round. A prime suspect, and the deliveries of a cancelled consumer, return in a step of their own.
+     */
+    boolean complicatesDeath(Message message) {
+        return message.isSuspect || message.failures > 0 || isCancelled(message);
+    }
+
+    /**
+     * The consumer leaves and the messages return in one step.
+     *
+     * @param accused those of them that count as the deliveries of a worker that has died
+     */
+    void closeChannel(@Nullable Consumer consumer, List<Message> held, List<Message> accused) {
+        if (rules.hasRetry() && accused.size() > 1 && accused.stream().anyMatch(this::complicatesDeath)) {
+            throw new UnspecifiedException();
+        }
         consumers.remove(consumer);
         if (!consumers.contains(active)) {
             active = null;
         }
-        requeue(held);
+        accused.forEach(message -> message.isSuspect = rules.hasRetry());
+        restore(held, message -> accused.contains(message) && (!rules.hasRetry() || accused.size() == 1));
     }
 
     void follow(QueueRules newRules) {
@@ -211,11 +249,16 @@ final class NaiveQueue {
         unacknowledged.clear();
         ready.removeIf(message -> !message.persistent && !rules.quorum());
         deadLetters.removeIf(letter -> !letter.message.persistent);
+        // The log knows of an urgent message's return only by its failures. Without one, all older messages are marked
+        // too.
+        boolean marksTooMany = rules.quorum()
+                && ready.stream().anyMatch(message -> rank(message) == 1 && message.delivered && message.failures == 0);
         for (Message message : ready) {
             message.holder = null;
             message.requeued = false;
-            message.recovered |= crashed;
+            message.recovered |= crashed || marksTooMany;
         }
+        forgetSuspects();
         consumers.clear();
         cancelled.clear();
         active = null;
@@ -230,9 +273,16 @@ final class NaiveQueue {
                     unacknowledged.stream().anyMatch(held -> rank(held) == rank(message) && held.id > message.id);
             message.recovered |= rules.quorum() || rules.maxPriority() > 0;
         }
+        forgetSuspects();
         cancelled.clear();
         turns = 0;
         proceed();
+    }
+
+    private void forgetSuspects() {
+        ready.forEach(message -> message.isSuspect = false);
+        unacknowledged.forEach(message -> message.isSuspect = false);
+        trials.clear();
     }
 
     int ready() {
@@ -346,7 +396,9 @@ final class NaiveQueue {
     }
 
     private boolean hasCapacity(Consumer consumer) {
-        return consumer.prefetch == 0 || heldBy(consumer) < consumer.prefetch;
+        Trial trial = trials.get(consumer);
+        return (trial == null || trial.untilMillis <= nowMillis)
+                && (consumer.prefetch == 0 || heldBy(consumer) < consumer.prefetch);
     }
 
     private long heldBy(Consumer consumer) {
@@ -359,12 +411,16 @@ final class NaiveQueue {
         Consumer consumer = deliveries.deliver(message, candidates());
         if (!consumer.noAck) {
             message.holder = consumer;
+            if (message.isSuspect) {
+                trials.putIfAbsent(consumer, new Trial(message, nowMillis + ALONE_MILLIS));
+            }
             unacknowledged.add(message);
         }
     }
 
     private void release(Message message) {
         unacknowledged.remove(message);
+        trials.values().removeIf(trial -> trial.suspect == message);
         message.holder = null;
     }
 

@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
  * The arguments of the queue in a {@link QueueStory}. A limit that is not set is {@link #UNLIMITED}.
  *
  * @param deadLetters the dead-letter strategy, or {@code none} for a queue without a dead-letter exchange
+ * @param hasRetry whether it has delayed retry. That is of the type {@code returned}, so that failures have no delay
  */
 record QueueRules(
         boolean quorum,
@@ -22,12 +23,13 @@ record QueueRules(
         String overflow,
         String deadLetters,
         long deliveryLimit,
-        boolean singleActiveConsumer) {
+        boolean singleActiveConsumer,
+        boolean hasRetry) {
     static final long UNLIMITED = Integer.MAX_VALUE;
     static final String DEAD_LETTER_EXCHANGE = "amq.fanout";
 
     /** Any combination that a client can declare. */
-    static QueueRules draw(SplittableRandom random) {
+    static QueueRules draw(SplittableRandom random, boolean hasRetry) {
         boolean quorum = random.nextBoolean();
         String deadLetters = oneOf(random, "none", "at-most-once", quorum ? "at-least-once" : "at-most-once");
         String overflow = deadLetters.equals("at-least-once")
@@ -47,7 +49,8 @@ record QueueRules(
                 overflow,
                 deadLetters,
                 quorum ? oneOf(random, UNLIMITED, 0L, 1L, 2L) : UNLIMITED,
-                random.nextInt(3) == 0);
+                random.nextInt(3) == 0,
+                hasRetry);
     }
 
     @SafeVarargs
@@ -66,7 +69,8 @@ record QueueRules(
                 overflow,
                 deadLetters,
                 deliveryLimit,
-                singleActiveConsumer);
+                singleActiveConsumer,
+                hasRetry);
     }
 
     boolean dropsHead() {
@@ -92,6 +96,10 @@ record QueueRules(
         }
         if (!deadLetters.equals("none")) {
             arguments.put("x-dead-letter-exchange", text(DEAD_LETTER_EXCHANGE));
+        }
+        if (hasRetry) {
+            arguments.put("x-delayed-retry-type", text("returned"));
+            arguments.put("x-delayed-retry-min", 60_000);
         }
         if (atLeastOnce()) {
             arguments.put("x-dead-letter-strategy", text(deadLetters));

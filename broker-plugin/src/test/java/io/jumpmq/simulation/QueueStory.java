@@ -69,11 +69,12 @@ final class QueueStory extends Story {
         }
     }
 
-    private final QueueRules rules = QueueRules.draw(random);
-    private final NaiveQueue model = new NaiveQueue(rules, this::expectDelivery);
-    private final int maxBodyBytes = oneOf(random, 300, 300, 5_000, 5_000, 40_000, LARGE_BODY_BYTES);
-    private final boolean setsExpiration = random.nextBoolean();
+    private final QueueRules rules;
+    private final NaiveQueue model;
+    private final int maxBodyBytes;
+    private final boolean setsExpiration;
     private final boolean handsOver;
+    private final boolean drains;
     private final List<Worker> workers = new ArrayList<>();
 
     /** Deliveries from the queue that the model has not matched yet. */
@@ -87,7 +88,7 @@ final class QueueStory extends Story {
 
     private SimulatedDisk catalogDisk = new SimulatedDisk();
     private SimulatedDisk messageDisk = new SimulatedDisk();
-    private long memoryBytes = drawMemory();
+    private long memoryBytes;
     private boolean hasDeadLetterRoute = true;
     private boolean deadLettersHaveWaited;
     private int lastId;
@@ -101,7 +102,13 @@ final class QueueStory extends Story {
     @SuppressWarnings("NullAway.Init") // The story begins by starting a node.
     QueueStory(long seed) {
         super(seed);
+        rules = QueueRules.draw(random, seed % 3 == 0);
+        model = new NaiveQueue(rules, this::expectDelivery);
+        maxBodyBytes = oneOf(random, 300, 300, 5_000, 5_000, 40_000, LARGE_BODY_BYTES);
+        setsExpiration = random.nextBoolean();
+        memoryBytes = drawMemory();
         handsOver = seed % 2 == 1;
+        drains = seed % 3 != 2;
     }
 
     @Override
@@ -211,7 +218,7 @@ final class QueueStory extends Story {
             assertThat(!noAck && mayLackMemory).as("may fail: %s", close).isTrue();
             counts.add("gets without memory");
             send(worker.channel, new Method.ChannelCloseOk());
-            closed(worker);
+            closed(worker, List.copyOf(worker.held.values()));
             return;
         }
         Optional<Message> expected = model.get(noAck);
@@ -231,14 +238,18 @@ final class QueueStory extends Story {
             return;
         }
         long tag = List.copyOf(worker.held.keySet()).get(random.nextInt(worker.held.size()));
-        boolean multiple = random.nextBoolean();
+        boolean multiple = random.nextBoolean() && !rules.hasRetry();
         Map<Long, Message> chosen = worker.held.subMap(multiple ? 0 : tag, true, tag, true);
         List<Message> messages = List.copyOf(chosen.values());
         chosen.clear();
         switch (random.nextInt(5)) {
             case 0, 1 -> {
                 trace("requeue " + messages);
-                send(worker.channel, new Method.BasicNack(tag, multiple, true));
+                send(
+                        worker.channel,
+                        rules.hasRetry()
+                                ? new Method.BasicReject(tag, true)
+                                : new Method.BasicNack(tag, multiple, true));
                 model.requeue(messages);
             }
             case 2 -> {
@@ -293,13 +304,48 @@ final class QueueStory extends Story {
     }
 
     private void reopen(Worker worker) {
-        trace("close channel " + worker.channel);
+        boolean isDrained = drains && random.nextInt(4) == 0;
+        while (rules.hasRetry()
+                && !isDrained
+                && worker.held.size() > 1
+                && !accused(worker).isEmpty()
+                && simplifyDeath(worker)) {
+            compare();
+        }
+        List<Message> accused = isDrained ? List.of() : accused(worker);
+        trace("close channel " + worker.channel + (isDrained ? " for a drain" : ""));
+        counts.add(
+                isDrained ? "drained deliveries" : "deliveries returned after a cancel",
+                worker.held.size() - accused.size());
+        node.broker().queues().interruptClients(isDrained);
         call(worker.channel, new Method.ChannelClose(200, "", 0, 0));
-        closed(worker);
+        node.broker().queues().interruptClients(false);
+        closed(worker, accused);
     }
 
-    private void closed(Worker worker) {
-        model.closeChannel(worker.consumer, List.copyOf(worker.held.values()));
+    /** The deliveries that may have failed if the worker closes its channel now. */
+    private List<Message> accused(Worker worker) {
+        return worker.held.values().stream()
+                .filter(message -> !rules.hasRetry() || !model.isCancelled(message))
+                .toList();
+    }
+
+    /** Acknowledges a delivery that {@linkplain NaiveQueue#complicatesDeath complicates a death}, if there is one. */
+    private boolean simplifyDeath(Worker worker) {
+        Optional<Long> tag = worker.held.keySet().stream()
+                .filter(held -> model.complicatesDeath(worker.held.get(held)))
+                .findFirst();
+        if (tag.isPresent()) {
+            Message message = worker.held.remove(tag.get());
+            trace("acknowledge " + message);
+            send(worker.channel, new Method.BasicAck(tag.get(), false));
+            model.acknowledge(List.of(message));
+        }
+        return tag.isPresent();
+    }
+
+    private void closed(Worker worker, List<Message> accused) {
+        model.closeChannel(worker.consumer, List.copyOf(worker.held.values()), accused);
         worker.consumer = null;
         worker.held.clear();
         call(worker.channel, new Method.ChannelOpen());
@@ -581,6 +627,7 @@ final class QueueStory extends Story {
         if (!consumer.noAck()) {
             worker.held.put(deliver.deliveryTag(), message);
         }
+        counts.add("deliveries of suspects", message.isSuspect ? 1 : 0);
         counts.add(rules.singleActiveConsumer() ? "deliveries to a single active consumer" : "deliveries");
         return consumer;
     }
@@ -590,7 +637,16 @@ final class QueueStory extends Story {
         if (message.delivered || !message.recovered) {
             assertThat(redelivered).as("%s is marked as redelivered", message).isEqualTo(message.delivered);
         }
-        if (rules.quorum()) {
+        if (rules.quorum() && rules.hasRetry()) {
+            FieldTable headers =
+                    Objects.requireNonNull(received.content).properties().headers();
+            assertThat(
+                            headers != null && headers.get("x-delivery-count") instanceof Number count
+                                    ? count.intValue()
+                                    : 0)
+                    .as("x-delivery-count of %s", message)
+                    .isEqualTo(message.failures);
+        } else if (rules.quorum()) {
             assertThat(((Number) header(received, "x-delivery-count")).intValue())
                     .as("x-delivery-count of %s", message)
                     .isBetween(message.failures, message.failures + (message.recovered ? 1 : 0));

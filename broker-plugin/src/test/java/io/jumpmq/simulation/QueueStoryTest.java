@@ -25,12 +25,17 @@ class QueueStoryTest {
             "retried dead letters",
             "recovered messages",
             "claims",
+            "drained deliveries",
+            "deliveries of suspects",
             "steps with paged messages",
             "steps with paged priorities");
 
     /** Only a run of 100 seeds or more is sure to reach these. */
     private static final List<String> RARE_EVENTS = List.of(
-            "steps with waiting dead letters", "dead letters that wait across a restart", "steps with released bodies");
+            "steps with waiting dead letters",
+            "dead letters that wait across a restart",
+            "steps with released bodies",
+            "deliveries returned after a cancel");
 
     @Test
     void aQueueWithAnyMixOfFeaturesBehavesLikeTheModel() {

@@ -174,6 +174,16 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         }
     }
 
+    /** Lets the connection check its timeouts, as its transport does every second. */
+    public void tick() {
+        node.execute(loop, () -> loop.run(() -> machine.onTick(loop.nowMillis())));
+    }
+
+    /** The broker closes the connection, as an operator can ask it to. */
+    public void shutDown() {
+        node.execute(loop, () -> loop.run(() -> machine.shutDown("closed by the test")));
+    }
+
     /** The connection breaks; what was said and not heard yet is lost. */
     public void hangUp() {
         if (!closed) {

@@ -47,7 +47,7 @@ public final class IgnoredSettings {
             .collect(Collectors.toUnmodifiableSet());
 
     private static final Set<String> CONSUMER_ARGUMENTS = Stream.concat(
-                    Stream.of("x-priority"), ConsumerMember.NAMES.stream())
+                    Stream.of("x-priority", ConsumerTimeout.ARGUMENT), ConsumerMember.NAMES.stream())
             .collect(Collectors.toUnmodifiableSet());
 
     /** A plugin's type may read any argument, so only these are judged. */
@@ -55,7 +55,8 @@ public final class IgnoredSettings {
             Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
 
     private interface Rule {
-        @Nullable String whyIgnored(String key);
+        @Nullable
+        String whyIgnored(String key);
     }
 
     private IgnoredSettings() {}

@@ -1,10 +1,9 @@
 package io.jumpmq.session.amqp091;
 
-import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.NodeCounters;
-import io.jumpmq.value.AmqpException;
-import io.jumpmq.value.ReplyCode;
+import io.jumpmq.session.DeliveryTimeoutException;
+import io.jumpmq.session.Departure;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -25,17 +24,13 @@ final class AcknowledgementTimeouts {
     }
 
     /** A queue's message begins to wait. */
-    void delivered(QueueRecord queue, long nowMillis) {
-        nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, queue)));
+    void delivered(Unacked.Source source, long nowMillis) {
+        nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, source)));
     }
 
-    private long due(long deliveredMillis, QueueRecord queue) {
-        long timeout = timeoutMillis(queue);
+    private long due(long deliveredMillis, Unacked.Source source) {
+        long timeout = source.timeoutMillis(connection.context());
         return timeout == 0 ? NEVER : deliveredMillis + timeout;
-    }
-
-    private long timeoutMillis(QueueRecord queue) {
-        return connection.context().consumerTimeoutMillis(queue);
     }
 
     /** Looks if it is time to; now and then for all, as a policy may have changed. */
@@ -46,7 +41,7 @@ final class AcknowledgementTimeouts {
         nextLookMillis = unacked.size() == 0 ? NEVER : nowMillis + LOOK_MILLIS;
         Map<Long, Unacked> late = new LinkedHashMap<>();
         unacked.forEach((tag, delivery) -> {
-            long due = delivery.isTakenBack() ? NEVER : due(delivery.deliveredMillis(), delivery.queue());
+            long due = delivery.isTakenBack() ? NEVER : due(delivery.deliveredMillis(), delivery.source());
             if (due <= nowMillis) {
                 late.put(tag, delivery);
             }
@@ -61,7 +56,7 @@ final class AcknowledgementTimeouts {
             return;
         }
         ChannelConsumer consumer = delivery.consumer();
-        long timeout = timeoutMillis(delivery.queue());
+        long timeout = delivery.source().timeoutMillis(connection.context());
         connection.context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
         connection
                 .context()
@@ -76,14 +71,14 @@ final class AcknowledgementTimeouts {
                 && delivery.queue().settings().quorum()
                 && connection.wantsCancels()
                 && !(channel.mode() instanceof TransactionMode)) {
-            channel.consuming().expel(consumer);
+            channel.consuming().expel(consumer, Departure.timedOut(connection.context(), delivery.delivery()));
             return;
         }
         connection.during(0);
         connection.fail(
                 channel.number(),
-                new AmqpException(
-                        ReplyCode.PRECONDITION_FAILED,
+                new DeliveryTimeoutException(
+                        delivery.delivery(),
                         "delivery acknowledgement on channel " + channel.number()
                                 + " timed out. Timeout value used: " + timeout
                                 + " ms. This timeout value can be configured, see consumers doc guide to learn"

@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.value.FieldTable;
+import java.util.OptionalLong;
 
 /** A consumer as its channel sees it. */
 final class ChannelConsumer implements Subscriber, Unacked.Source {
@@ -25,6 +26,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private final Subscription terms;
     private final byte[] tag;
     private final FieldTable arguments;
+    private final OptionalLong ownTimeoutMillis;
 
     /** What its queue knows it by. */
     private final long number;
@@ -65,6 +67,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
             QueueRecord queueRecord,
             Subscription terms,
             FieldTable arguments,
+            OptionalLong ownTimeoutMillis,
             Receiver<ConsumeOutcome> outcomes) {
         this.queueRecord = queueRecord;
         this.queue = queueRecord.port();
@@ -72,6 +75,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         this.terms = terms;
         this.tag = terms.tag().getBytes(UTF_8);
         this.arguments = arguments;
+        this.ownTimeoutMillis = ownTimeoutMillis;
         this.prefetch = terms.prefetch();
         this.needsCredit = terms.needsCredit();
         this.outcomes = outcomes;
@@ -90,6 +94,11 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     @Override
     public QueueRecord queueRecord() {
         return queueRecord;
+    }
+
+    @Override
+    public long timeoutMillis(ConnectionContext context) {
+        return ownTimeoutMillis.orElse(context.consumerTimeoutMillis(queueRecord));
     }
 
     long number() {
@@ -152,7 +161,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
                 terms.noAck(),
                 terms.exclusive(),
                 prefetch,
-                context.consumerTimeoutMillis(queueRecord),
+                timeoutMillis(context),
                 queue.serves(number),
                 arguments);
     }

@@ -4,12 +4,12 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.ConsumerPriority;
+import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
-import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
@@ -20,16 +20,17 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
-import io.jumpmq.session.Countdown;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.GeneratedNames;
+import io.jumpmq.session.HandBack;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -126,11 +127,13 @@ final class ChannelConsuming {
                         consume.arguments()::get,
                         queue,
                         connection.context().broker().catalog()));
+        OptionalLong timeout =
+                ConsumerTimeout.of(ConsumerTimeout.ARGUMENT, consume.arguments().get(ConsumerTimeout.ARGUMENT), queue);
         connection.context().broker().consuming(queue, consume.arguments(), consume.noAck());
         Method answer = consume.nowait() ? null : new Method.BasicConsumeOk(tag);
         Receiver<ConsumeOutcome> outcomes =
                 connection.awaiting(channel.number(), outcome -> onOutcome(tag, queue, outcome, answer));
-        consumers.put(tag, new ChannelConsumer(this, channel, queue, terms, consume.arguments(), outcomes));
+        consumers.put(tag, new ChannelConsumer(this, channel, queue, terms, consume.arguments(), timeout, outcomes));
     }
 
     private void requireNewTag(String tag) {
@@ -191,18 +194,19 @@ final class ChannelConsuming {
     }
 
     /** Cancels a consumer and gives back what it holds. */
-    void expel(ChannelConsumer consumer) {
-        List<Delivery> deliveries = new ArrayList<>();
+    void expel(ChannelConsumer consumer, Departure departure) {
+        HandBack handBack = new HandBack(loop, departure);
+        handBack.leave(consumer.queue(), consumer.number());
         settling.forEach((tag, unacked) -> {
             if (unacked.consumer() == consumer && !unacked.isTakenBack()) {
-                deliveries.add(unacked.delivery());
+                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), true);
                 prefetch.settledDelivery();
             }
         });
         waiting.removeIf(next -> {
             boolean isIts = next.consumer == consumer;
             if (isIts) {
-                deliveries.add(next.delivery);
+                handBack.unsent(consumer.queue(), next.delivery);
                 prefetch.settledDelivery();
             }
             return isIts;
@@ -211,7 +215,7 @@ final class ChannelConsuming {
         if (consumers.remove(consumer.tag(), consumer)) {
             channel.send(new Method.BasicCancel(consumer.tag(), true));
         }
-        consumer.queue().close(loop, List.of(consumer.number()), deliveries, ConsumerExit.LEFT, closed -> {});
+        handBack.send(() -> {});
         prefetch.gone(consumer);
     }
 
@@ -257,7 +261,7 @@ final class ChannelConsuming {
             if (consumer.noAck()) {
                 connection.countUndelivered(consumer.queueRecord());
             } else {
-                consumer.queue().settle(loop, Settlement.REQUEUE, delivery);
+                consumer.queue().settle(loop, Settlement.RELEASE, delivery);
                 late.add(consumer.queue());
             }
             return;
@@ -368,21 +372,29 @@ final class ChannelConsuming {
 
     // The end.
 
-    /** Consumers leave, and what was not acknowledged returns to its queue, in one step for each queue. Goes on after that. */
-    void close(Runnable then) {
-        Map<QueuePort, List<Delivery>> unsettled = new LinkedHashMap<>();
-        Map<QueuePort, List<Long>> leaving = new LinkedHashMap<>();
-        consumers
-                .values()
-                .forEach(consumer -> leaving.computeIfAbsent(consumer.queue(), unused -> new ArrayList<>())
-                        .add(consumer.number()));
-        settling.takeAll((tag, unacked) -> {
-            unacked.hold().release();
-            connection.ackBarrier().forget(unacked.queue());
+    /** See {@link Departure#include}. */
+    void includeIn(Departure departure) {
+        settling.forEach((tag, unacked) -> {
             if (!unacked.isTakenBack()) {
-                unsettled
-                        .computeIfAbsent(unacked.port(), unused -> new ArrayList<>())
-                        .add(unacked.delivery());
+                departure.include(unacked.queue(), unacked.delivery(), isCancelled(unacked), unacked.deliveredMillis());
+            }
+        });
+    }
+
+    private boolean isCancelled(Unacked unacked) {
+        ChannelConsumer consumer = unacked.consumer();
+        return consumer != null && consumers.get(consumer.tag()) != consumer;
+    }
+
+    /** Consumers leave, and what was not acknowledged returns to its queue. Goes on after that. */
+    void close(Departure departure, Runnable then) {
+        HandBack handBack = new HandBack(loop, departure);
+        consumers.values().forEach(consumer -> handBack.leave(consumer.queue(), consumer.number()));
+        settling.takeAll((tag, unacked) -> {
+            connection.ackBarrier().forget(unacked.queue());
+            unacked.hold().release();
+            if (!unacked.isTakenBack()) {
+                handBack.unsettled(unacked.queue(), unacked.port(), unacked.delivery(), isCancelled(unacked));
             }
         });
         waiting.forEach(next -> {
@@ -390,35 +402,27 @@ final class ChannelConsuming {
             if (next.consumer.noAck()) {
                 connection.countUndelivered(next.consumer.queueRecord());
             } else {
-                unsettled
-                        .computeIfAbsent(next.consumer.queue(), unused -> new ArrayList<>())
-                        .add(next.delivery);
+                handBack.unsent(next.consumer.queue(), next.delivery);
             }
         });
         waiting.clear();
-        leaving.keySet().forEach(queue -> unsettled.computeIfAbsent(queue, unused -> new ArrayList<>()));
         consumers.clear();
         prefetch.clear();
-        close(unsettled, leaving, then);
-    }
-
-    private void close(Map<QueuePort, List<Delivery>> unsettled, Map<QueuePort, List<Long>> leaving, Runnable then) {
-        if (unsettled.isEmpty()) {
-            then.run();
-            return;
-        }
-        Receiver<Integer> done = connection.awaiting(channel.number(), queues -> closeLate(then));
-        ConsumerExit exit = connection.context().broker().queues().consumerExit();
-        Countdown left = new Countdown(unsettled.size(), () -> done.receive(unsettled.size()));
-        unsettled.forEach((queue, deliveries) ->
-                queue.close(loop, leaving.getOrDefault(queue, List.of()), deliveries, exit, closed -> left.run()));
+        send(handBack, departure, then);
     }
 
     /** What had been on its way is back, too, when its queues answer once more. */
-    private void closeLate(Runnable then) {
-        Map<QueuePort, List<Delivery>> unsettled = new LinkedHashMap<>();
-        late.forEach(queue -> unsettled.put(queue, List.of()));
-        late.clear();
-        close(unsettled, Map.of(), then);
+    private void send(HandBack handBack, Departure departure, Runnable then) {
+        if (handBack.isEmpty()) {
+            then.run();
+            return;
+        }
+        Receiver<HandBack> done = connection.awaiting(channel.number(), sent -> {
+            HandBack again = new HandBack(loop, departure);
+            late.forEach(again::await);
+            late.clear();
+            send(again, departure, then);
+        });
+        handBack.send(() -> done.receive(handBack));
     }
 }

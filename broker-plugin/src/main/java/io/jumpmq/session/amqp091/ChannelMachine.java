@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;
+import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
@@ -170,7 +171,7 @@ final class ChannelMachine {
         } else if (method instanceof Method.ChannelFlow flow) {
             onFlow(flow);
         } else if (method instanceof Method.ChannelClose) {
-            close(() -> {
+            closeAlone(Departure.closed(connection.context()), () -> {
                 if (connection.isOpen()) {
                     connection.remove(this);
                     send(new Method.ChannelCloseOk());
@@ -246,6 +247,10 @@ final class ChannelMachine {
 
     /** A mistake ends this channel; the connection and its other channels go on. */
     void fail(AmqpException failure, int methodId) {
+        fail(failure, methodId, Departure.after(connection.context(), failure));
+    }
+
+    void fail(AmqpException failure, int methodId, Departure departure) {
         if (!isOpen()) {
             return;
         }
@@ -253,16 +258,21 @@ final class ChannelMachine {
             connection.fail(number, failure);
             return;
         }
-        close(() -> {});
+        closeAlone(departure, () -> {});
         state = State.CLOSING;
         send(new Method.ChannelClose(failure.reply().code(), failure.replyText(), methodId >>> 16, methodId & 0xffff));
+    }
+
+    private void closeAlone(Departure departure, Runnable then) {
+        consuming.includeIn(departure);
+        close(departure, then);
     }
 
     /**
      * Gives back all that it holds: consumers leave, and what was not acknowledged returns to its queue. Goes on when it is
      * there, so that whoever is told that a channel is closed finds its messages.
      */
-    void close(Runnable then) {
+    void close(Departure departure, Runnable then) {
         if (!isOpen()) {
             then.run();
             return;
@@ -272,7 +282,7 @@ final class ChannelMachine {
         content.abandon();
         state = State.CLOSED;
         connection.context().broker().counters().channels(loop()).channelClosed();
-        consuming.close(then);
+        consuming.close(departure, then);
     }
 
     /** For operators. */

@@ -66,7 +66,7 @@ final class ChannelSettling {
     long hold(Unacked.Source source, Delivery delivery) {
         long now = loop.nowMillis();
         connection.ackBarrier().delivered(source.queueRecord());
-        timeouts.delivered(source.queueRecord(), now);
+        timeouts.delivered(source, now);
         return unacked.add(new Unacked(
                 source,
                 delivery.withoutBody(),
@@ -119,7 +119,7 @@ final class ChannelSettling {
             if (delivery != null && noAck) {
                 connection.countUndelivered(queue);
             } else if (delivery != null) {
-                source.queue().settle(loop, Settlement.REQUEUE, delivery);
+                source.queue().settle(loop, Settlement.RELEASE, delivery);
             }
         } else if (delivery == null) {
             fetched.requireMemory(queue);
@@ -197,7 +197,7 @@ final class ChannelSettling {
         if (!requeue) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "requeue=false");
         }
-        takeAll((tag, delivery) -> settleNow(tag, delivery, Settlement.REQUEUE));
+        takeAll((tag, delivery) -> settleNow(tag, delivery, Settlement.NACK));
         settled();
     }
 }

@@ -6,6 +6,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.Login;
 import io.jumpmq.session.PacedConnection;
 import io.jumpmq.value.AmqpException;
@@ -109,7 +110,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
             return;
         }
         suspend(); // A second close is not answered before the queues have their messages back, either.
-        leave(() -> {
+        leave(Departure.closed(context()), () -> {
             send(0, new Method.ConnectionCloseOk());
             resume();
         });
@@ -128,18 +129,18 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     }
 
     /** Ends what the state has begun, and expects nothing but the client's goodbye from then on. */
-    private void leave(Runnable then) {
+    private void leave(Departure departure, Runnable then) {
         ConnectionState left = state();
         Countdown both = new Countdown(2, then);
-        left.closeChannels(both);
+        left.closeChannels(departure, both);
         become(new ConnectionState.Closing(this, context().loop().nowMillis()));
         left.release(both);
     }
 
-    private void leave(ReplyCode reply, String text, int failedMethod) {
-        state().closeChannels(() -> {});
+    private void leave(Departure departure, ReplyCode reply, String text, int failedMethod) {
+        state().closeChannels(departure, () -> {});
         send(0, new Method.ConnectionClose(reply.code(), text, failedMethod >>> 16, failedMethod & 0xffff));
-        leave(() -> {});
+        leave(departure, () -> {});
     }
 
     @Override
@@ -154,7 +155,11 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     public void shutDown(String reason) {
         context().listener().closing(reason);
         if (state() instanceof OpenConnection) {
-            leave(ReplyCode.CONNECTION_FORCED, ReplyCode.CONNECTION_FORCED.text(reason), 0);
+            leave(
+                    Departure.interrupted(context()),
+                    ReplyCode.CONNECTION_FORCED,
+                    ReplyCode.CONNECTION_FORCED.text(reason),
+                    0);
         } else {
             close();
         }
@@ -164,7 +169,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     public void onClosed() {
         ConnectionState left = state();
         become(new ConnectionState.Closed());
-        left.closeChannels(() -> {});
+        left.closeChannels(Departure.failed(context()), () -> {});
         memory().release();
         left.release(() -> {});
     }
@@ -189,7 +194,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         }
         context().listener().failed(failure.replyText());
         if (state().owesGoodbye()) {
-            leave(failure.reply(), failure.replyText(), failedMethod);
+            leave(Departure.after(context(), failure), failure.reply(), failure.replyText(), failedMethod);
         } else {
             close();
         }
@@ -202,7 +207,8 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
 
     /** There is no memory for what this connection wants: it ends, so that the others can go on. */
     void outOfMemory(OutOfMemoryError failure) {
-        state().closeChannels(() -> {}); // First of all: what it holds may be what lacks.
+        // First of all: what it holds may be what lacks.
+        state().closeChannels(Departure.failed(context()), () -> {});
         memory().release();
         context().listener().failed("out of memory for this connection's traffic: " + failure.getMessage());
         try {

@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.Stage;
 import io.jumpmq.value.AmqpException;
 
@@ -39,7 +40,7 @@ interface ConnectionState extends Stage {
     }
 
     /** The channels end; then, when what they held is back in its queues, it goes on. */
-    default void closeChannels(Runnable then) {
+    default void closeChannels(Departure departure, Runnable then) {
         then.run();
     }
 
@@ -70,8 +71,8 @@ interface ConnectionState extends Stage {
         public void onMethod(Method method) {}
 
         @Override
-        public void closeChannels(Runnable then) {
-            left.closeChannels(then);
+        public void closeChannels(Departure departure, Runnable then) {
+            left.closeChannels(departure, then);
         }
 
         @Override

@@ -95,7 +95,8 @@ final class ContentWriter {
             }
         }
         if (counts) {
-            changes.put("x-delivery-count", (long) delivery.returns());
+            changes.put(
+                    "x-delivery-count", delivery.reportedCount(queue.settings().retry()));
             if (delivery.redelivered()) {
                 changes.put("x-acquired-count", (long) Math.max(0, delivery.acquiredCount()));
             }

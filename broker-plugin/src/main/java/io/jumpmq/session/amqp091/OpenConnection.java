@@ -8,6 +8,7 @@ import io.jumpmq.session.Admitted;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.HeldMemory;
 import io.jumpmq.session.MessageSizeLimit;
 import io.jumpmq.value.AmqpException;
@@ -174,13 +175,14 @@ final class OpenConnection extends Admitted implements ConnectionState {
     }
 
     @Override
-    public void closeChannels(Runnable then) {
+    public void closeChannels(Departure departure, Runnable then) {
         List<ChannelMachine> closing = new ArrayList<>(channels.values());
         channels.clear();
         lastChannel = null;
+        closing.forEach(channel -> channel.consuming().includeIn(departure));
         Countdown left = new Countdown(closing.size(), then);
         for (ChannelMachine channel : closing) {
-            channel.close(left);
+            channel.close(departure, left);
             admission().endChannel();
         }
     }

@@ -7,6 +7,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.session.Departure;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
@@ -164,11 +165,12 @@ final class TransactionMode implements ChannelMode {
                     && held.port().watchSettlement(channel.loop(), held.delivery(), this::onSafe)) {
                 open++;
             }
-            settling.settleNow(one.tag, held, isLost ? Settlement.REQUEUE : one.how);
+            settling.settleNow(one.tag, held, isLost ? Settlement.RELEASE : one.how);
         }
 
         private void onSafe(boolean isSafe) {
             failed |= !isSafe;
+            isLost |= !isSafe;
             answered();
         }
 
@@ -183,7 +185,10 @@ final class TransactionMode implements ChannelMode {
                 if (failed) {
                     channel.fail(
                             new AmqpException(ReplyCode.PRECONDITION_FAILED, "partial tx completion"),
-                            Method.TxCommit.ID);
+                            Method.TxCommit.ID,
+                            isLost
+                                    ? Departure.interrupted(connection.context())
+                                    : Departure.failed(connection.context()));
                 } else {
                     channel.send(new Method.TxCommitOk());
                 }

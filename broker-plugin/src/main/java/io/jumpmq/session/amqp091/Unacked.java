@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.HeldDeliveries;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,11 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
 
         /** Where the queue was then, and waits for the answer. */
         QueuePort queue();
+
+        /** How long it may take to acknowledge a delivery; 0: no limit. */
+        default long timeoutMillis(ConnectionContext context) {
+            return context.consumerTimeoutMillis(queueRecord());
+        }
     }
 
     /** Somebody fetches. */

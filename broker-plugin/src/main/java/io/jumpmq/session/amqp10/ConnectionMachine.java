@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.session.ConnectionContext;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.PacedConnection;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -56,7 +57,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         if (!state().isOver()) {
             context().listener().failed(failure.replyText());
             state().explain(failure);
-            close();
+            close(Departure.after(context(), failure));
         }
     }
 
@@ -86,13 +87,17 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     /** Closes the socket when all that was written has left, and gives back what it held. */
     @Override
     public void close() {
-        end().release(() -> {});
+        close(Departure.failed(context()));
+    }
+
+    private void close(Departure departure) {
+        end().release(departure, () -> {});
         context().output().close();
     }
 
     /** Closes the socket when what it held is back, and a last word was said. */
-    void close(Runnable goodbye) {
-        end().release(() -> {
+    void close(Departure departure, Runnable goodbye) {
+        end().release(departure, () -> {
             goodbye.run();
             context().output().close();
         });
@@ -109,14 +114,14 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         if (!state().isOver()) {
             context().listener().closing(reason);
             state().explain(new AmqpException(ReplyCode.CONNECTION_FORCED, reason));
-            close();
+            close(Departure.interrupted(context()));
         }
     }
 
     @Override
     public void onClosed() {
         memory().release();
-        end().release(() -> {});
+        end().release(Departure.failed(context()), () -> {});
     }
 
     // Time.

@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.Stage;
 import io.jumpmq.value.AmqpException;
 import io.netty.buffer.ByteBuf;
@@ -15,6 +16,11 @@ interface ConnectionState extends Stage {
 
     /** Tells the client why the connection ends, if it is owed that. */
     default void explain(AmqpException failure) {}
+
+    /** As {@link #release(Runnable)}, for a state that may have deliveries. */
+    default void release(Departure departure, Runnable then) {
+        release(then);
+    }
 
     /** Nothing is read or written any more. */
     record Ended() implements ConnectionState {

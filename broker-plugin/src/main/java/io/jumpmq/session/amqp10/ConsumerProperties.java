@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ConsumerMember;
+import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.value.LongString;
+import java.util.OptionalLong;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedByte;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
@@ -22,6 +24,11 @@ final class ConsumerProperties {
     static int priority(Sender link) {
         Object priority = get(link, "rabbitmq:priority");
         return priority instanceof Number number ? (int) number.doubleValue() : 0; // The cast saturates.
+    }
+
+    static OptionalLong timeoutMillis(Sender link, QueueRecord queue) {
+        String name = "rabbitmq:consumer-timeout";
+        return ConsumerTimeout.of(name, get(link, name), queue);
     }
 
     /** See {@link ConsumerMember#of}. */

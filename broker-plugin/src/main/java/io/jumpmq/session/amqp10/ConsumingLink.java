@@ -7,7 +7,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
-import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
@@ -17,6 +16,9 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ConsumerInfo;
+import io.jumpmq.session.DeliveryTimeoutException;
+import io.jumpmq.session.Departure;
+import io.jumpmq.session.HandBack;
 import io.jumpmq.session.HeldDeliveries;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
@@ -24,10 +26,11 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 import org.apache.qpid.proton.amqp.Binary;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
@@ -64,6 +67,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final Subscription terms;
     private final LinkCredit credit;
     private final MaxMessageSize maxMessageSize;
+    private final OptionalLong ownTimeoutMillis;
 
     /** Whether the client gets settled deliveries. */
     private final boolean presettled;
@@ -118,6 +122,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 .requireAccess(session.connection().context().id());
         this.queue = record.port();
         this.maxMessageSize = MaxMessageSize.of(link);
+        this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
         // A message that may prove too large stays in its queue until it is written.
         boolean noAck = presettled && !maxMessageSize.isLimited();
@@ -359,7 +364,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private byte[] beforeBody(Message message, Delivery delivery) {
         if (delivery.redelivered()) {
             return Amqp10Format.encodeBeforeBody(
-                    message, delivery, record.settings().countsDeliveries());
+                    message,
+                    delivery,
+                    record.settings().countsDeliveries(),
+                    record.settings().retry());
         } else if (lastHeader != message.header()
                 || lastKey != message.routingKey()
                 || !lastExchange.equals(message.exchange())) {
@@ -384,55 +392,65 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     /** A consumer that has not settled its oldest delivery in time loses its link, and others get what it had. */
     @Override
     public void onTick(long nowMillis) {
-        long timeout = session.connection().context().consumerTimeoutMillis(record);
+        long timeout = timeoutMillis();
         if (timeout > 0
                 && link.head() != null
                 && link.head().getContext() instanceof Unsettled oldest
                 && nowMillis - oldest.sinceMillis > timeout) {
             session.connection().context().broker().counters().events().count(NodeCounters.Event.CONSUMER_TIMED_OUT);
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
+            throw new DeliveryTimeoutException(
+                    oldest.delivery,
                     "a message from " + record + " has not been settled within " + timeout
                             + " ms; to allow more time, raise consumer_timeout or the queue's x-consumer-timeout");
         }
     }
 
+    private long timeoutMillis() {
+        return ownTimeoutMillis.orElse(session.connection().context().consumerTimeoutMillis(record));
+    }
+
     // The end.
 
-    /** The consumer leaves, and what was not settled returns to its queue, in one step. Goes on after that. */
     @Override
-    public void close(Runnable then) {
-        closed = true;
-        List<Delivery> unsettled = new ArrayList<>();
+    public void includeIn(Departure departure) {
+        forEachUnsettled(ours -> departure.include(record, ours.delivery, true, ours.sinceMillis));
+    }
+
+    private void forEachUnsettled(Consumer<Unsettled> visitor) {
         for (var delivery = link.head(); delivery != null; delivery = delivery.next()) {
             if (delivery.getContext() instanceof Unsettled ours) {
-                ours.hold.release();
-                session.connection().ackBarrier().forget(record);
-                unsettled.add(ours.delivery);
+                visitor.accept(ours);
             }
         }
-        List<Delivery> unsent = new ArrayList<>(); // These have not failed, and do not count towards a delivery limit.
+    }
+
+    /** The consumer leaves, and what was not settled returns to its queue. Goes on after that. */
+    @Override
+    public void close(Departure departure, Runnable then) {
+        closed = true;
+        HandBack handBack = new HandBack(loop, departure);
+        handBack.leave(queue, number);
+        forEachUnsettled(ours -> {
+            session.connection().ackBarrier().forget(record);
+            ours.hold.release();
+            handBack.unsettled(record, queue, ours.delivery, true);
+        });
         for (Waiting waiting : session.takeWaiting(this)) {
             session.connection().machine().memory().keep(-waiting.heldBytes());
             if (terms.noAck()) {
                 session.connection().countUndelivered(record);
             } else {
-                unsent.add(waiting.delivery);
+                handBack.unsent(queue, waiting.delivery);
             }
         }
         Runnable left = () -> session.declarations().withdraw(link, then);
-        ConsumerExit exit = session.connection().context().broker().queues().consumerExit();
-        queue.close(loop, List.of(number), unsettled, exit, closing -> {
-            if (late) {
-                queue.close(loop, List.of(), List.of(), exit, again -> left.run()); // After the deliveries in flight.
+        handBack.send(() -> {
+            if (late) { // Waits for the deliveries that were in flight.
+                queue.close(loop, List.of(), List.of(), departure.exit(), again -> left.run());
             } else {
                 left.run();
             }
         });
-        if (!unsent.isEmpty()) {
-            late = true;
-            queue.settle(loop, Settlement.RELEASE, unsent);
-        }
     }
 
     @Override
@@ -443,7 +461,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),
-                session.connection().context().consumerTimeoutMillis(record),
+                timeoutMillis(),
                 queue.serves(number),
                 FieldTable.EMPTY);
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.session.ConsumerInfo;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.LinkInfo;
 import io.netty.buffer.ByteBuf;
 import org.apache.qpid.proton.amqp.messaging.Source;
@@ -46,8 +47,11 @@ interface LinkMachine {
         session().detached(this, closed);
     }
 
+    /** See {@link Departure#include}. */
+    default void includeIn(Departure departure) {}
+
     /** Gives back what it holds, then goes on. */
-    default void close(Runnable then) {
+    default void close(Departure departure, Runnable then) {
         then.run();
     }
 

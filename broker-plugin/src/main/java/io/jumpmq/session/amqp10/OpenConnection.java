@@ -8,6 +8,7 @@ import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.amqp10.management.ManagementNode;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -145,9 +146,9 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     private void take(int newChannel, FrameBody body, ByteBuf newPayload) {
         channel = newChannel;
         payload = newPayload;
-        if (body instanceof Close) {
-            gate().afterParked(
-                            () -> onClose(body)); // The answer tells the client that its settled messages have arrived.
+        if (body instanceof Close close) {
+            // The answer tells the client that its settled messages have arrived.
+            gate().afterParked(() -> onClose(close));
         } else if (body instanceof Begin begin) {
             requireMayBegin(begin);
             engine.receive(channel, body);
@@ -162,10 +163,17 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         flushLater();
     }
 
-    private void onClose(FrameBody close) {
+    private void onClose(Close close) {
         context().listener().closing("client closed the connection");
         engine.receive(0, close);
-        machine.close(this::sayClose);
+        machine.close(departure(close.getError()), this::sayClose);
+    }
+
+    /** The client ends a link, a session or the connection, perhaps with an error. */
+    Departure departure(@Nullable ErrorCondition error) {
+        return error == null || error.getCondition() == null
+                ? Departure.closed(context())
+                : Departure.failed(context());
     }
 
     private void requireMayBegin(Begin begin) {
@@ -388,7 +396,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     // The end.
 
     @Override
-    public void release(Runnable then) {
+    public void release(Departure departure, Runnable then) {
         int discarded = gate().stop();
         if (discarded > 0) {
             context()
@@ -397,7 +405,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         }
         List<SessionMachine> left = sessions();
         Countdown closed = new Countdown(left.size() + 1, () -> releaseConnection(then));
-        left.forEach(session -> session.close(closed));
+        left.forEach(session -> session.includeIn(departure));
+        left.forEach(session -> session.close(departure, closed));
         closed.run();
     }
 

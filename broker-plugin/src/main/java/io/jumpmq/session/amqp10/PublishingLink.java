@@ -17,6 +17,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.User;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.PublishGate;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
@@ -415,7 +416,7 @@ final class PublishingLink implements LinkMachine {
     }
 
     @Override
-    public void close(Runnable then) {
+    public void close(Departure departure, Runnable then) {
         closed = true;
         assembly.abandon();
         session.declarations().withdraw(link, then);

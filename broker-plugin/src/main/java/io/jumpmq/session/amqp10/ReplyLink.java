@@ -4,6 +4,7 @@ import io.jumpmq.broker.ReplyAddresses;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.ConnectionContext;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.GeneratedNames;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.value.AmqpException;
@@ -68,7 +69,7 @@ final class ReplyLink implements LinkMachine {
     public void onDelivery(Delivery delivery, ByteBuf payload) {}
 
     @Override
-    public void close(Runnable then) {
+    public void close(Departure departure, Runnable then) {
         addresses.close(address);
         then.run();
     }

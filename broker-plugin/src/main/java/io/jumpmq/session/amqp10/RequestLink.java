@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp10;
 
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.amqp10.management.ManagementNode;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -99,7 +100,7 @@ final class RequestLink implements LinkMachine {
     }
 
     @Override
-    public void close(Runnable then) {
+    public void close(Departure departure, Runnable then) {
         closed = true;
         waiting.clear();
         assembly.abandon();

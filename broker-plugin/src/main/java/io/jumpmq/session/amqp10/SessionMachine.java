@@ -9,6 +9,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.Countdown;
+import io.jumpmq.session.Departure;
 import io.jumpmq.session.LinkInfo;
 import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
@@ -130,7 +131,7 @@ final class SessionMachine {
         connection.context().listener().channelFailed(number, failure.replyText());
         session.setCondition(Conditions.of(failure));
         session.close();
-        close(() -> {});
+        closeAlone(Departure.after(connection.context(), failure), () -> {});
         connection.flushLater();
     }
 
@@ -141,7 +142,7 @@ final class SessionMachine {
         } else if (endsSession(failure)) {
             fail(failure);
         } else {
-            end(link, Conditions.of(failure));
+            end(link, Conditions.of(failure), Departure.after(connection.context(), failure));
         }
     }
 
@@ -161,8 +162,13 @@ final class SessionMachine {
 
     /** Ends one link, and tells its client why. */
     void end(LinkMachine link, ErrorCondition why) {
+        end(link, why, Departure.interrupted(connection.context()));
+    }
+
+    private void end(LinkMachine link, ErrorCondition why, Departure departure) {
         if (links.remove(link)) {
-            link.close(() -> {});
+            link.includeIn(departure);
+            link.close(departure, () -> {});
             refuse(link.link(), why);
         }
     }
@@ -255,7 +261,9 @@ final class SessionMachine {
     /** A client has left a link; that is answered when what it held is back. */
     void detached(LinkMachine machine, boolean closed) {
         links.remove(machine);
-        machine.close(connection.awaited(() -> {
+        Departure departure = connection.departure(machine.link().getRemoteCondition());
+        machine.includeIn(departure);
+        machine.close(departure, connection.awaited(() -> {
             if (closed) {
                 machine.link().close();
             } else {
@@ -381,15 +389,25 @@ final class SessionMachine {
 
     /** The client ends it, or has heard that it has ended. */
     void onEnd() {
-        close(connection.awaited(() -> {
+        closeAlone(connection.departure(session.getRemoteCondition()), connection.awaited(() -> {
             session.close();
             session.free();
             connection.remove(this);
         }));
     }
 
+    /** See {@link Departure#include}. */
+    void includeIn(Departure departure) {
+        links.forEach(link -> link.includeIn(departure));
+    }
+
+    private void closeAlone(Departure departure, Runnable then) {
+        includeIn(departure);
+        close(departure, then);
+    }
+
     /** Links leave, and what was not settled returns to its queue; then it goes on. */
-    void close(Runnable then) {
+    void close(Departure departure, Runnable then) {
         if (!open) {
             then.run();
             return;
@@ -400,7 +418,7 @@ final class SessionMachine {
         List<LinkMachine> left = List.copyOf(links);
         links.clear();
         Countdown closed = new Countdown(left.size(), then);
-        left.forEach(link -> link.close(closed));
+        left.forEach(link -> link.close(departure, closed));
     }
 
     private List<LinkInfo> linkInfos() {

@@ -1,7 +1,9 @@
 package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stored.LogListener;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One delivery of a message, as an immutable value. Its queue knows it by position and attempt, so that an answer to an
@@ -23,6 +25,17 @@ public record Delivery(Message message, long position, int attempt, int acquired
     /** A delivery without a bucket. */
     public Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount) {
         this(message, position, attempt, acquiredCount, deliveryCount, NO_BUCKET);
+    }
+
+    /**
+     * Its {@code x-delivery-count}. With delayed retry only failures count, and a message that has come back without any
+     * has no count, as in RabbitMQ 4.3.
+     */
+    public @Nullable Long reportedCount(RetrySettings retry) {
+        if (!retry.isEnabled()) {
+            return (long) returns();
+        }
+        return deliveryCount == 0 && acquiredCount > 0 ? null : Long.valueOf(deliveryCount);
     }
 
     /** How often it is known to have come back. */

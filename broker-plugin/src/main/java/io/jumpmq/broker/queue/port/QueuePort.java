@@ -102,6 +102,8 @@ public interface QueuePort extends CreditSource {
      * consumers would get what is ready before the older messages that come back. Deliveries that are still on their
      * way to it have to be requeued when they arrive; the others wait for them.
      *
+     * @param unsettled count as the deliveries of a worker that has died, unless the broker has interrupted it. Those
+     *     that return for another reason are settled right after this call, and the others wait for them too
      * @param closed receives the number of requeued messages after this and any auto-delete, or once the outcome is
      *     unknown
      */

@@ -6,6 +6,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.session.amqp10.types.ListFields;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.TypeCode;
@@ -133,18 +134,20 @@ public final class Amqp10Format implements MessageFormat {
      *
      * @param counts whether annotations say how often
      */
-    public static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts) {
+    public static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts, RetrySettings retry) {
         MapSection annotations = new MapSection();
         if (counts) {
-            long returns = delivery.returns();
             annotations
                     .symbol(BrokerAnnotations.ACQUIRED_COUNT)
                     .writeByte(TypeCode.LONG)
-                    .writeLong(returns);
-            annotations
-                    .symbol(BrokerAnnotations.DELIVERY_COUNT)
-                    .writeByte(TypeCode.LONG)
-                    .writeLong(returns);
+                    .writeLong(delivery.returns());
+            Long count = delivery.reportedCount(retry);
+            if (count != null) {
+                annotations
+                        .symbol(BrokerAnnotations.DELIVERY_COUNT)
+                        .writeByte(TypeCode.LONG)
+                        .writeLong(count);
+            }
         }
         return ByteBufUtil.getBytes(
                 beforeBody(message, delivery.acquiredCount(), delivery.deliveryCount(), annotations, 0));

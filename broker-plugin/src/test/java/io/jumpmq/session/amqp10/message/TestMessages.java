@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
@@ -66,7 +67,8 @@ final class TestMessages {
     /** What a client of AMQP 1.0 is sent. */
     static byte[] sent(Message message, boolean firstAcquirer, int deliveryCount) {
         Delivery delivery = new Delivery(message, 0, 1, firstAcquirer ? 0 : 1, deliveryCount);
-        return Unpooled.wrappedBuffer(Amqp10Format.encodeBeforeBody(message, delivery, false), message.body())
+        return Unpooled.wrappedBuffer(
+                        Amqp10Format.encodeBeforeBody(message, delivery, false, RetrySettings.NONE), message.body())
                 .copy()
                 .array();
     }

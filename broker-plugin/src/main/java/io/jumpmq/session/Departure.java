@@ -1,0 +1,111 @@
+package io.jumpmq.session;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.QueueUnreachableException;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.value.AmqpException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The end of a consumer, link, channel, session or connection. It decides, for both protocols, why each unsettled
+ * delivery returns to its queue. All that ends together counts as one worker, so the caller must {@link #include} every
+ * delivery before it asks for the first {@link #reason}.
+ */
+public final class Departure {
+    private enum Cause {
+        CLOSED,
+        FAILED,
+        TIMED_OUT,
+        INTERRUPTED
+    }
+
+    private final Cause cause;
+    private final ConsumerExit exit;
+
+    /** How many deliveries the worker may have died of. */
+    private int suspects;
+
+    /** The delivery that has timed out, or else the prime suspect. */
+    private @Nullable Delivery blamed;
+
+    private long blamedSinceMillis;
+
+    private Departure(ConnectionContext context, Cause cause) {
+        this.exit = context.broker().queues().consumerExit();
+        this.cause = exit == ConsumerExit.INTERRUPTED ? Cause.INTERRUPTED : cause;
+    }
+
+    /** The client closes in order, and reports no error. */
+    public static Departure closed(ConnectionContext context) {
+        return new Departure(context, Cause.CLOSED);
+    }
+
+    /** The client is gone, has made a mistake, or reports an error. */
+    public static Departure failed(ConnectionContext context) {
+        return new Departure(context, Cause.FAILED);
+    }
+
+    /** The broker or an operator ends it, through no fault of the client. */
+    public static Departure interrupted(ConnectionContext context) {
+        return new Departure(context, Cause.INTERRUPTED);
+    }
+
+    public static Departure timedOut(ConnectionContext context, Delivery overdue) {
+        Departure departure = new Departure(context, Cause.TIMED_OUT);
+        departure.blamed = overdue;
+        return departure;
+    }
+
+    /** The broker ends it with an error. */
+    public static Departure after(ConnectionContext context, AmqpException failure) {
+        if (failure instanceof DeliveryTimeoutException timeout) {
+            return timedOut(context, timeout.delivery);
+        }
+        return failure instanceof QueueUnreachableException ? interrupted(context) : failed(context);
+    }
+
+    public ConsumerExit exit() {
+        return exit;
+    }
+
+    /**
+     * Notes an unsettled delivery. The prime suspect is the one that has come back most often, and among equals the
+     * oldest, because most workers process their deliveries in order. A first delivery is never the prime suspect.
+     *
+     * @param isCancelled whether its consumer was cancelled before. Ending an AMQP 1.0 link cancels it
+     */
+    public void include(QueueRecord queue, Delivery delivery, boolean isCancelled, long deliveredMillis) {
+        if (!isSuspect(isCancelled)) {
+            return;
+        }
+        suspects++;
+        boolean isLikelier = blamed == null
+                || delivery.returns() > blamed.returns()
+                || (delivery.returns() == blamed.returns() && deliveredMillis < blamedSinceMillis);
+        if (isLikelier && delivery.returns() > 0 && queue.settings().isolatesFailures()) {
+            blamed = delivery;
+            blamedSinceMillis = deliveredMillis;
+        }
+    }
+
+    private boolean isSuspect(boolean isCancelled) {
+        return cause == Cause.FAILED || (cause == Cause.CLOSED && !isCancelled);
+    }
+
+    /** Why a delivery that was included returns. */
+    @SuppressWarnings("ReferenceEquality") // Deliveries of two queues can be equal.
+    public Settlement reason(QueueRecord queue, Delivery delivery, boolean isCancelled) {
+        if (cause == Cause.INTERRUPTED) {
+            return Settlement.RELEASE;
+        } else if (!queue.settings().isolatesFailures()) {
+            return Settlement.REQUEUE;
+        } else if (!isSuspect(isCancelled)) {
+            return cause == Cause.TIMED_OUT && delivery == blamed ? Settlement.NACK : Settlement.RELEASE;
+        } else if (suspects == 1) {
+            return Settlement.ABANDON;
+        }
+        return delivery == blamed ? Settlement.PRIME_SUSPECT : Settlement.SUSPECT;
+    }
+}

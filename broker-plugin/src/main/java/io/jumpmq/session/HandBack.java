@@ -1,0 +1,80 @@
+package io.jumpmq.session;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Settlement;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Collects the consumers and deliveries of a channel or link that ends, and returns them to their queues. The consumers
+ * leave first, so that they do not get the deliveries again. See {@link QueuePort#close}.
+ */
+public final class HandBack {
+    private record Closing(List<Long> consumers, List<Delivery> failed) {}
+
+    private final Loop loop;
+    private final Departure departure;
+    private final Map<QueuePort, Closing> closings = new LinkedHashMap<>();
+
+    /** The deliveries that return for another reason than {@link Settlement#REQUEUE}, and their queues. */
+    private final Returns returns = new Returns();
+
+    private final Set<QueuePort> returnedTo = new LinkedHashSet<>();
+
+    public HandBack(Loop loop, Departure departure) {
+        this.loop = loop;
+        this.departure = departure;
+    }
+
+    public void leave(QueuePort queue, long consumer) {
+        closing(queue).consumers.add(consumer);
+    }
+
+    /** Adds a delivery that the client has. See {@link Departure#reason}. */
+    public void unsettled(QueueRecord record, QueuePort queue, Delivery delivery, boolean isCancelled) {
+        add(queue, departure.reason(record, delivery, isCancelled), delivery);
+    }
+
+    /** Adds a delivery that was never written, and so cannot have failed. */
+    public void unsent(QueuePort queue, Delivery delivery) {
+        add(queue, Settlement.RELEASE, delivery);
+    }
+
+    /** Also waits until this queue has applied all that was sent to it before. */
+    public void await(QueuePort queue) {
+        closing(queue);
+    }
+
+    private void add(QueuePort queue, Settlement how, Delivery delivery) {
+        if (how == Settlement.REQUEUE) {
+            closing(queue).failed.add(delivery);
+        } else {
+            returns.add(queue, how, delivery);
+            returnedTo.add(queue);
+        }
+    }
+
+    private Closing closing(QueuePort queue) {
+        return closings.computeIfAbsent(queue, unused -> new Closing(new ArrayList<>(), new ArrayList<>()));
+    }
+
+    public boolean isEmpty() {
+        return closings.isEmpty() && returnedTo.isEmpty();
+    }
+
+    /** Sends everything, and goes on when the queues have it back. */
+    public void send(Runnable then) {
+        Countdown left = new Countdown(closings.size() + returnedTo.size(), then);
+        closings.forEach((queue, closing) ->
+                queue.close(loop, closing.consumers, closing.failed, departure.exit(), closed -> left.run()));
+        returns.send(loop);
+        returnedTo.forEach(queue -> queue.close(loop, List.of(), List.of(), departure.exit(), closed -> left.run()));
+    }
+}

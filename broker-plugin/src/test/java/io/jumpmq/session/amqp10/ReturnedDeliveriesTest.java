@@ -1,0 +1,134 @@
+package io.jumpmq.session.amqp10;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.apache.qpid.proton.amqp.Symbol;
+import org.apache.qpid.proton.amqp.UnsignedInteger;
+import org.apache.qpid.proton.amqp.messaging.Accepted;
+import org.apache.qpid.proton.amqp.messaging.Released;
+import org.apache.qpid.proton.amqp.transport.AmqpError;
+import org.apache.qpid.proton.amqp.transport.Attach;
+import org.apache.qpid.proton.amqp.transport.Close;
+import org.apache.qpid.proton.amqp.transport.Detach;
+import org.apache.qpid.proton.amqp.transport.End;
+import org.apache.qpid.proton.amqp.transport.ErrorCondition;
+import org.apache.qpid.proton.message.Message;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the end of a link means for its deliveries from a queue with delayed retry. */
+class ReturnedDeliveriesTest {
+    private static final String WORK = "work";
+    private static final int LINK = 1;
+
+    private Conversation talk;
+    private int connections = 1;
+
+    /** The queue has two messages. The first failure of one sends it to the queue "q". */
+    @BeforeEach
+    void fill() throws IOException {
+        talk = new Conversation();
+        FieldTable arguments = FieldTable.of(Map.of(
+                "x-queue-type",
+                "quorum",
+                "x-delayed-retry-type",
+                "failed",
+                "x-delayed-retry-min",
+                600_000,
+                "x-delivery-limit",
+                0,
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                Conversation.QUEUE));
+        talk.administer(new Command.DeclareQueue(
+                SimulatedNode.VHOST,
+                WORK,
+                true,
+                false,
+                false,
+                arguments,
+                talk.node.broker().operator()));
+        talk.say(FrameClient.publisher(0, "/queues/" + WORK));
+        talk.publish(0, Conversation.EMPTY_MESSAGE);
+        talk.publish(0, Conversation.EMPTY_MESSAGE);
+    }
+
+    private Conversation worker(Map<Symbol, Object> properties) {
+        Conversation worker = new Conversation(talk.node, ++connections);
+        Attach attach = FrameClient.consumer(LINK, WORK, false);
+        attach.setProperties(properties);
+        worker.say(attach);
+        worker.grant(LINK, 10);
+        return worker;
+    }
+
+    private static void end(Conversation worker, String what, ErrorCondition error) {
+        Detach detach = new Detach();
+        detach.setHandle(UnsignedInteger.valueOf(LINK));
+        detach.setError(error);
+        End end = new End();
+        end.setError(error);
+        Close close = new Close();
+        close.setError(error);
+        worker.say(Map.of("link", detach, "session", end, "connection", close).get(what));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"link", "session", "connection"})
+    void anOrderlyEndCountsNothing(String what) {
+        end(worker(Map.of()), what, null);
+
+        assertThat(worker(Map.of()).received())
+                .extracting(Message::getDeliveryCount)
+                .containsExactly(0L, 0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"link", "session", "connection"})
+    void afterAnEndWithAnErrorOnlyASuspectThatIsAloneFails(String what) {
+        ErrorCondition error = new ErrorCondition(AmqpError.INTERNAL_ERROR, "crashed");
+        end(worker(Map.of()), what, error);
+        Conversation second = worker(Map.of());
+        assertThat(second.received()).hasSize(1);
+        second.settle(0, 0, Accepted.getInstance());
+        assertThat(second.received()).hasSize(2);
+        assertThat(talk.queue().ready()).isZero();
+
+        end(second, what, error);
+
+        assertThat(talk.queue().ready()).isOne();
+    }
+
+    @Test
+    void aLinksOwnTimeoutReturnsItsDeliveriesWithoutAFailure() {
+        Conversation worker = worker(Map.of(Symbol.valueOf("rabbitmq:consumer-timeout"), UnsignedInteger.valueOf(50)));
+        worker.pause();
+        worker.client.tick();
+        worker.pause();
+
+        assertThat(worker.last(Detach.class).getError().getDescription()).contains("within 50 ms");
+        assertThat(worker(Map.of()).received())
+                .extracting(Message::getDeliveryCount)
+                .containsExactly(0L, 0L);
+    }
+
+    @Test
+    void aReleasedMessageHasNoDeliveryCount() {
+        Conversation worker = worker(Map.of());
+        worker.settle(0, 0, Released.getInstance());
+
+        List<Message> received = worker.received();
+        assertThat(received.get(2).getMessageAnnotations().getValue())
+                .containsEntry(Symbol.valueOf("x-acquired-count"), 1L)
+                .doesNotContainKey(Symbol.valueOf("x-delivery-count"));
+    }
+}
