@@ -23,8 +23,8 @@ public final class QueueArguments {
     public static final String DELIVERY_LIMIT = "x-delivery-limit";
 
     /**
-     * All that are read here. A queue that is declared again has to have the same; each is listed with what it does among the
-     * tests.
+     * All that are read here. A queue that is declared again must repeat them, except for the consumer timeout. The
+     * tests list what each does.
      */
     public static final List<String> NAMES = List.of(
             TYPE,
