@@ -10,6 +10,7 @@ import io.jumpmq.management.api.ReplicationLog;
 import io.jumpmq.management.metrics.AlarmLog;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.store.DiskStore;
@@ -220,6 +221,8 @@ final class RunningBroker implements AutoCloseable {
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();
         loops.close();
+        long orphans = node.memory().connections().orphans();
+        node.broker().counters().drops().count(DropReason.PUBLISHER_GONE, "the stopping node", orphans);
         alarms.close();
         if (store != null) {
             try {

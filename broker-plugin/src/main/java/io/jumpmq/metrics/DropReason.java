@@ -20,6 +20,9 @@ public enum DropReason {
     DEAD_LETTER_UNREACHABLE(true, "the dead-letter queue's node was unreachable"),
     DELAYED_UNROUTABLE(true, "no binding matched when a delayed message was due"),
     CONSUMER_GONE(true, "a consumer with automatic acknowledgement left before the delivery was written"),
+    PUBLISHER_GONE(
+            true,
+            "a connection ended while its messages waited, usually for an alarm, and they could not be published later"),
     REPLY_UNDELIVERABLE(true, "the requester of a direct reply was gone, unreachable or not reading"),
     TRACE_OVERLOAD(true, "the node of a queue for trace copies was overloaded"),
     DAMAGED(true, "the stored record is unreadable; see 'jumpmq store check'");

@@ -43,6 +43,12 @@ public interface Connection {
     /** Something went wrong here that nobody expected: it ends this connection, and no other. */
     void defect(Throwable defect);
 
+    /**
+     * The socket is gone, and these bytes, possibly none, have not been decoded. The messages among them are published later or
+     * counted as dropped. {@link #onClosed} follows in the same turn.
+     */
+    default void onLastBytes(ByteBuf in) {}
+
     /** The socket is gone. */
     void onClosed();
 

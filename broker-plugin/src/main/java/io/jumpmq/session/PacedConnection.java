@@ -129,6 +129,11 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         tellMemory();
     }
 
+    @Override
+    public final void onLastBytes(ByteBuf in) {
+        state.onLastBytes(in);
+    }
+
     /** Whether decoding waits: for an answer, for the client to read those that there are, or for the end of an alarm. */
     @Override
     public final boolean isSuspended() {

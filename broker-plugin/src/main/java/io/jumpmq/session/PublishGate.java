@@ -8,6 +8,7 @@ import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.runtime.Backpressure;
+import io.jumpmq.metrics.DropReason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without credit, the socket is not read until a queue grants more. During a resource alarm the socket is read for
  * as long as possible, because the connection's acknowledgements may end the alarm. Its messages are parked here, and
- * published in order afterwards.
+ * published in order afterwards. If the connection ends first, they become {@link OrphanedPublishes}.
  */
 public final class PublishGate {
     private static final long MAX_OVERDRAFT_BYTES = 64 << 10;
@@ -30,7 +31,15 @@ public final class PublishGate {
 
     /** A complete message that waits for an alarm to end. */
     public interface Parked {
-        int footprint();
+        Message message();
+
+        /** The number of its channel or session. */
+        int channel();
+
+        /** Whether only a commit may publish it. */
+        default boolean isTransactional() {
+            return false;
+        }
 
         QueuePort[] queues();
 
@@ -49,6 +58,11 @@ public final class PublishGate {
     private final List<Runnable> afterParked = new ArrayList<>(0);
     private @Nullable Runnable onAlarmChange;
     private long parkedBytes;
+
+    /** Null until the connection has ended. */
+    private @Nullable Admission ended;
+
+    private @Nullable OrphanedPublishes orphans;
 
     /** This node's state at the last {@link #readAlarms}. */
     private Congestion node = Congestion.NONE;
@@ -84,15 +98,43 @@ public final class PublishGate {
         alarmWatch.start();
     }
 
-    /** The connection has ended. Discards the parked messages, all unconfirmed, and returns their number. */
-    public int stop() {
-        int discarded = parked.size();
+    /**
+     * The connection has ended. Its parked messages become orphans, and so do all that it still decodes. Acknowledgements that wait
+     * for them are given up, because their deliveries might sustain the alarm. May be called more than once.
+     */
+    public void stop(Admission admission) {
+        ended = admission;
         alarmWatch.stop();
+        parked.forEach(message -> orphan(message, admission));
         parked.clear();
         afterParked.clear();
+        isMidMessage = false;
+        isFull = false;
         countParked(-parkedBytes);
         barrier.unparked(false);
-        return discarded;
+    }
+
+    private void orphan(Parked message, Admission admission) {
+        if (message.isTransactional()) {
+            countDropped(1);
+            return;
+        }
+        if (orphans == null) {
+            orphans = new OrphanedPublishes(admission);
+        }
+        orphans.add(message.message(), message.channel());
+    }
+
+    /** To be called after {@link #stop}, once the connection's changes of the catalog have been decided. */
+    public void publishOrphans() {
+        if (orphans != null) {
+            orphans.start();
+        }
+    }
+
+    /** Counts messages that waited for this gate, and are lost with their channel or connection. */
+    public void countDropped(long messages) {
+        context.broker().counters().drops().count(DropReason.PUBLISHER_GONE, context.name(), messages);
     }
 
     // Credit.
@@ -156,12 +198,12 @@ public final class PublishGate {
 
     /** Whether a new message for these queues must be parked: for an alarm, or behind earlier messages. */
     public boolean blocks(QueuePort[] queues) {
-        return !parked.isEmpty() || isAlarmFor(queues);
+        return !parked.isEmpty() || ended != null || isAlarmFor(queues);
     }
 
     /** The first frame of a message has arrived. Decoding stops here if an alarm blocks every route. */
     public void beginPublish() {
-        if (!generalAlarm.isEmpty()) {
+        if (!generalAlarm.isEmpty() && ended == null) {
             isMidMessage = true;
             alarmWatch.start();
         }
@@ -169,9 +211,13 @@ public final class PublishGate {
 
     /** Parks a message. Above {@code maxBytes}, decoding stops until all parked messages are published. */
     public void park(Parked message, long maxBytes) {
+        if (ended != null) {
+            orphan(message, ended);
+            return;
+        }
         parked.add(message);
         barrier.parked();
-        countParked(message.footprint());
+        countParked(message.message().footprint());
         isFull |= parkedBytes > maxBytes || !memory.mayPark();
         alarmWatch.start();
     }
@@ -192,7 +238,7 @@ public final class PublishGate {
     }
 
     /** Whether decoding has stopped for an alarm. */
-    boolean isWaiting() {
+    public boolean isWaiting() {
         return isMidMessage || isFull;
     }
 
@@ -219,10 +265,13 @@ public final class PublishGate {
 
     private void publishParked() {
         for (Parked next = parked.peek(); next != null; next = parked.peek()) {
+            parked.remove(); // First, because a publish that fails may stop the gate, which orphans the others.
+            int bytes = next.message().footprint();
             if (!next.tryPublish()) {
+                parked.addFirst(next);
                 return;
-            } else if (parked.remove(next)) { // A failed publish may have stopped the gate.
-                countParked(-next.footprint());
+            } else if (ended == null) {
+                countParked(-bytes);
             }
         }
         isFull = false;

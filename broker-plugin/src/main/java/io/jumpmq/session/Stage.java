@@ -1,5 +1,6 @@
 package io.jumpmq.session;
 
+import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /** Where a connection is in its life, as far as that is the same in all protocols. A state holds exactly what is known by then. */
@@ -24,6 +25,9 @@ public interface Stage {
 
     /** To be called about every second. */
     default void onTick(long nowMillis) {}
+
+    /** {@link Connection#onLastBytes}. */
+    default void onLastBytes(ByteBuf in) {}
 
     /** Gives back all that belongs to this connection alone, then goes on. */
     default void release(Runnable then) {

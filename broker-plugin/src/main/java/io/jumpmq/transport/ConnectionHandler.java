@@ -260,7 +260,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         stopTicking();
         Connection ended = connection;
         if (ended != null) {
-            run(ended::onClosed);
+            loop.run(() -> {
+                runInTurn(() -> unread.drain(ended::onLastBytes));
+                runInTurn(ended::onClosed);
+            });
         }
         unread.clear();
         if (out != null) {

@@ -1,6 +1,7 @@
 package io.jumpmq.transport;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +86,17 @@ final class UnreadBytes {
             first = in.alloc().buffer(in.readableBytes() * 2).writeBytes(in);
             in.release();
         }
+    }
+
+    /** Offers all bytes, possibly none, in one call, and releases them. */
+    void drain(Consumer<ByteBuf> decoder) {
+        ByteBuf next = second;
+        if (first != null && next != null) {
+            second = null;
+            append(first, next);
+        }
+        decoder.accept(first == null ? Unpooled.EMPTY_BUFFER : first);
+        clear();
     }
 
     /** Releases everything. Must not be called by the decoder. */

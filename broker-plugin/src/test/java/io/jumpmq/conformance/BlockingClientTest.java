@@ -12,6 +12,7 @@ import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,6 +20,8 @@ import java.net.Socket;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients with a blocking socket, which do not read while they work or write. */
 class BlockingClientTest {
@@ -47,6 +50,41 @@ class BlockingClientTest {
             }
             Awaitility.await().until(() -> channel.messageCount("jobs") > 0);
             assertThat(channel.basicGet("jobs", true).getBody().length).isEqualTo(LARGE_BYTES);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void messagesSentDuringAnAlarmOutliveTheSocket(boolean isReset) throws Exception {
+        try (JumpMq broker = JumpMq.builder()
+                        .host("127.0.0.1")
+                        .port(0)
+                        .messageMemory(4 << 20)
+                        .start();
+                Connection observer = connect(broker)) {
+            Channel channel = observer.createChannel();
+            channel.queueDeclare("full", false, false, false, null);
+            channel.queueDeclare("q", false, false, false, null);
+            channel.basicPublish("", "full", null, new byte[LARGE_BYTES]);
+            Awaitility.await().until(() -> channel.messageCount("full") == 1);
+
+            try (Socket client = open(broker)) {
+                client.setSoLinger(isReset, 0);
+                client.setTcpNoDelay(true);
+                Method consume = new Method.BasicConsume("q", "c", false, false, false, true, FieldTable.EMPTY);
+                send(client, out -> FrameWriter.method(out, 1, consume));
+                Awaitility.await().until(() -> channel.consumerCount("q") == 1);
+                for (int i = 0; i < 20; i++) {
+                    send(client, out -> publish(out, "q", new byte[1_000]));
+                }
+            }
+            if (Epoll.isAvailable()) { // Other transports notice the close only when they read again.
+                Awaitility.await().until(() -> channel.consumerCount("q") == 0);
+            }
+            assertThat(channel.messageCount("q")).isZero();
+
+            channel.queuePurge("full");
+            Awaitility.await().until(() -> channel.messageCount("q") == 20);
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   <li>Input, which is partial frames, partial messages and open transactions, shares twice the limit while the node is below its
  *       watermark, and three eighths of it otherwise.
  *   <li>Unwritten output shares the limit.
- *   <li>Complete messages that wait for an alarm to end may take half of it.
+ *   <li>Complete messages that wait for an alarm to end may take half of it, and those of connections that have ended another half.
  * </ul>
  *
  * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of what message ids leave of it. So buffers
@@ -30,6 +30,8 @@ public final class ConnectionMemory {
     private final BufferPool output;
     private final AtomicLong countedBytes = new AtomicLong();
     private final AtomicLong parkedBytes = new AtomicLong();
+    private final AtomicLong orphanBytes = new AtomicLong();
+    private final AtomicLong orphans = new AtomicLong();
 
     ConnectionMemory(long limitBytes, MemoryBudget all, IdMemory ids) {
         this.limitBytes = Math.min(limitBytes, Long.MAX_VALUE / 8);
@@ -108,6 +110,29 @@ public final class ConnectionMemory {
             all.alarmChanges().fire();
             releases.fire();
         }
+    }
+
+    /**
+     * Counts a message that outlives its connection, if there is memory for it. These have a limit of their own, so that they never
+     * make a live connection wait. Any thread.
+     */
+    public boolean tryAddOrphan(long bytes) {
+        if (orphanBytes.addAndGet(bytes) > limitBytes / 2) {
+            orphanBytes.addAndGet(-bytes);
+            return false;
+        }
+        orphans.incrementAndGet();
+        return true;
+    }
+
+    public void removeOrphan(long bytes) {
+        orphanBytes.addAndGet(-bytes);
+        orphans.decrementAndGet();
+    }
+
+    /** How many messages have outlived their connections and still wait. Any thread. */
+    public long orphans() {
+        return orphans.get();
     }
 
     private abstract class Direction implements BufferPool.Owner {

@@ -69,6 +69,11 @@ final class ChannelMachine {
         return state == State.OPEN;
     }
 
+    /** Whether a message has begun and is not complete. */
+    boolean isReceiving() {
+        return isOpen() && !content.expectsMethod();
+    }
+
     ChannelMode mode() {
         return mode;
     }

@@ -121,8 +121,18 @@ final class ChannelPublishing {
         }
 
         @Override
-        public int footprint() {
-            return message.footprint();
+        public Message message() {
+            return message;
+        }
+
+        @Override
+        public int channel() {
+            return channel.number();
+        }
+
+        @Override
+        public boolean isTransactional() {
+            return channel.mode() instanceof TransactionMode;
         }
 
         @Override
@@ -136,6 +146,8 @@ final class ChannelPublishing {
             if (!isBlocked && channel.isOpen()) {
                 channel.<ParkedMessage>guarded(ParkedMessage::publishByCurrentRoute)
                         .receive(this);
+            } else if (!isBlocked) {
+                connection.gate().countDropped(1);
             }
             return !isBlocked;
         }

@@ -80,6 +80,10 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         }
     }
 
+    InboundFrames frames() {
+        return frames;
+    }
+
     private void onConnectionFrame() {
         frames.requireKnown();
         if (frames.isMethod()) {
@@ -133,7 +137,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         ConnectionState left = state();
         Countdown both = new Countdown(2, then);
         left.closeChannels(departure, both);
-        become(new ConnectionState.Closing(this, context().loop().nowMillis()));
+        become(new ConnectionState.Closing(this, context().loop().nowMillis(), left.isBlocked()));
         left.release(both);
     }
 

@@ -1,6 +1,8 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.metrics.DropReason;
+import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.Departure;
 import io.jumpmq.session.Stage;
 import io.jumpmq.value.AmqpException;
@@ -34,6 +36,11 @@ interface ConnectionState extends Stage {
         return false;
     }
 
+    /** Whether decoding has stopped for an alarm. */
+    default boolean isBlocked() {
+        return false;
+    }
+
     /** Its client is told why the connection ends: not if it is a stranger, to whom nothing is owed. */
     default boolean owesGoodbye() {
         return true;
@@ -44,13 +51,22 @@ interface ConnectionState extends Stage {
         then.run();
     }
 
-    /** connection.close was sent or answered; all else is ignored. */
-    record Closing(ConnectionMachine machine, long sinceMillis) implements ConnectionState {
+    /**
+     * connection.close was sent or answered; all else is ignored.
+     *
+     * @param wasBlocked whether an alarm had blocked the connection, so that the client may have sent its messages long before
+     */
+    record Closing(ConnectionMachine machine, long sinceMillis, boolean wasBlocked) implements ConnectionState {
         @Override
         public void onMethod(Method method) {} // Whatever was on its way.
 
         @Override
-        public void onChannelFrame(InboundFrames frame) {}
+        public void onChannelFrame(InboundFrames frame) {
+            if (wasBlocked && frame.methodId() == Method.BasicPublish.ID) {
+                ConnectionContext context = machine.context();
+                context.broker().counters().drops().count(DropReason.PUBLISHER_GONE, context.name(), 1);
+            }
+        }
 
         @Override
         public void onTick(long nowMillis) {

@@ -175,8 +175,28 @@ final class OpenConnection extends Admitted implements ConnectionState {
     }
 
     @Override
+    public void onLastBytes(ByteBuf in) {
+        boolean wasBlocked = isBlocked();
+        gate().stop(admission());
+        LastFrames last = new LastFrames(gate(), channels);
+        last.read(machine.frames(), in);
+        if (wasBlocked) {
+            gate().countDropped(last.incomplete()); // The rest may have waited in the client's socket.
+        }
+    }
+
+    @Override
+    public boolean isBlocked() {
+        return gate().isWaiting();
+    }
+
+    @Override
     public void closeChannels(Departure departure, Runnable then) {
         List<ChannelMachine> closing = new ArrayList<>(channels.values());
+        if (isBlocked()) {
+            gate().countDropped(
+                            closing.stream().filter(ChannelMachine::isReceiving).count());
+        }
         channels.clear();
         lastChannel = null;
         closing.forEach(channel -> channel.consuming().includeIn(departure));
@@ -189,8 +209,11 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     @Override
     public void release(Runnable then) {
-        gate().stop();
-        admission().leave(awaiting(0, outcome -> then.run()));
+        gate().stop(admission());
+        admission().leave(awaiting(0, outcome -> {
+            gate().publishOrphans();
+            then.run();
+        }));
     }
 
     @Override

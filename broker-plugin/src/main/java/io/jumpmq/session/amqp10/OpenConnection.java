@@ -17,6 +17,7 @@ import io.jumpmq.value.ShortString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -132,7 +133,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     @Override
     public boolean take(ByteBuf in) {
-        FrameCodec.Frame frame = FrameCodec.get().read(in, FrameCodec.AMQP, maxFrameBytes);
+        FrameCodec.Frame frame = nextFrame(in);
         if (frame == null) {
             return false;
         } else if (frame.body() instanceof FrameBody body) {
@@ -141,6 +142,10 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             throw new AmqpException(ReplyCode.SYNTAX_ERROR, "frame has no performative");
         }
         return machine.isIn(this);
+    }
+
+    private FrameCodec.@Nullable Frame nextFrame(ByteBuf in) {
+        return FrameCodec.get().read(in, FrameCodec.AMQP, maxFrameBytes);
     }
 
     private void take(int newChannel, FrameBody body, ByteBuf newPayload) {
@@ -395,14 +400,38 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     // The end.
 
+    /** Takes only the transfers. After a detach or an end their handles may mean other links, so that session's are only counted. */
+    @Override
+    public void onLastBytes(ByteBuf in) {
+        gate().stop(admission());
+        BitSet changedSessions = new BitSet();
+        try {
+            for (FrameCodec.Frame frame = nextFrame(in);
+                    frame != null && !(frame.body() instanceof Close);
+                    frame = nextFrame(in)) {
+                if (frame.body() instanceof Detach || frame.body() instanceof End) {
+                    changedSessions.set(frame.channel());
+                } else if (frame.body() instanceof Transfer transfer) {
+                    if (hasOpenSession(frame.channel()) && !changedSessions.get(frame.channel())) {
+                        take(frame.channel(), transfer, frame.payload());
+                    } else if (!transfer.getMore() && !transfer.getAborted()) {
+                        gate().countDropped(1);
+                    }
+                }
+            }
+        } catch (AmqpException malformed) {
+            context().listener().failed(malformed.replyText());
+        }
+    }
+
+    private boolean hasOpenSession(int number) {
+        SessionMachine session = number < MAX_SESSIONS ? sessions[number] : null;
+        return session != null && session.isOpen();
+    }
+
     @Override
     public void release(Departure departure, Runnable then) {
-        int discarded = gate().stop();
-        if (discarded > 0) {
-            context()
-                    .listener()
-                    .failed("closed during a resource alarm; messages discarded without being accepted: " + discarded);
-        }
+        gate().stop(admission());
         List<SessionMachine> left = sessions();
         Countdown closed = new Countdown(left.size() + 1, () -> releaseConnection(then));
         left.forEach(session -> session.includeIn(departure));
@@ -411,7 +440,10 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     private void releaseConnection(Runnable then) {
-        admission().leave(outcome -> machine.guard(then));
+        admission().leave(outcome -> {
+            gate().publishOrphans();
+            machine.guard(then);
+        });
     }
 
     // What sessions and operators ask.

@@ -233,8 +233,13 @@ final class PublishingLink implements LinkMachine {
         }
 
         @Override
-        public int footprint() {
-            return message.footprint();
+        public Message message() {
+            return message;
+        }
+
+        @Override
+        public int channel() {
+            return session.number();
         }
 
         @Override

@@ -1,16 +1,19 @@
 package io.jumpmq.session.amqp091;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.flow.ConnectionMemory;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.session.ConnectionSettings;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -148,6 +151,112 @@ class PublishDuringAlarmTest {
 
         clients.forEach(SteppedClient::hangUp);
         assertThat(publishLarge().unreadBytes()).as("their memory is free").isZero();
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready()).isEqualTo(fitting + 2);
+    }
+
+    /** A client that has sent these frames without waiting for answers. */
+    private SteppedClient send(Consumer<ByteBuf> frames) {
+        SteppedClient client = entry.connect(ConnectionSettings.DEFAULT);
+        ByteBuf out = SteppedClient.opening();
+        frames.accept(out);
+        client.receive(ByteBufUtil.getBytes(out));
+        return client;
+    }
+
+    private void write(ByteBuf out, String exchange, String body) {
+        FrameWriter.method(out, 1, new Method.BasicPublish(exchange, queue, false, false));
+        FrameWriter.content(out, 1, new byte[] {0, 0}, body.getBytes(UTF_8), 131_072);
+    }
+
+    private long dropped() {
+        return entry.broker().counters().drops().total(DropReason.PUBLISHER_GONE);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void messagesOutliveTheirConnectionInOrder(Setup setup) throws IOException {
+        start(setup);
+        limitMemory(0);
+        send(out -> {
+                    write(out, "", "one");
+                    FrameWriter.heartbeat(out);
+                    write(out, "", "two");
+                    FrameWriter.method(out, 1, new Method.ChannelClose(200, "", 0, 0));
+                })
+                .hangUp();
+        assertThat(ready()).isZero();
+
+        limitMemory(Long.MAX_VALUE);
+        for (String body : List.of("one", "two")) {
+            play(
+                    open(),
+                    "> 1 basic.get queue=" + queue + " no-ack=true\n< 1 basic.get-ok\n< 1 header size=3\n< 1 body "
+                            + body);
+        }
+        assertThat(dropped()).isZero();
+        assertThat(entry.broker().memory().connections().orphans()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void messagesThatCannotOutliveTheirConnectionAreCounted(Setup setup) throws IOException {
+        start(setup);
+        limitMemory(0);
+        send(out -> {
+                    FrameWriter.method(out, 1, new Method.TxSelect());
+                    write(out, "", "uncommitted");
+                })
+                .hangUp();
+        send(out -> {
+                    write(out, "", "kept");
+                    FrameWriter.method(out, 1, new Method.TxSelect());
+                    write(out, "", "uncommitted");
+                })
+                .hangUp();
+        send(out -> {
+                    write(out, "", "kept");
+                    write(out, "missing", "refused");
+                    write(out, "", "behind a refused one");
+                })
+                .hangUp();
+        send(out -> {
+                    write(out, "", "kept");
+                    write(out, "", "incomplete");
+                    out.writerIndex(out.writerIndex() - 3);
+                })
+                .hangUp();
+
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready()).isEqualTo(3);
+        assertThat(dropped()).isEqualTo(5);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void messagesOfAConnectionThatAnOperatorClosesArePublishedOrCounted(Setup setup) throws IOException {
+        start(setup);
+        limitMemory(0);
+        SteppedClient client = send(out -> List.of("one", "two", "six").forEach(body -> write(out, "", body)));
+        entry.loop().run(() -> client.machine().shutDown("closed by an operator"));
+        entry.settle();
+        client.hangUp();
+
+        limitMemory(Long.MAX_VALUE);
+        assertThat(ready() + dropped()).isEqualTo(3);
+    }
+
+    @Test
+    void messagesThatOutliveTheirConnectionsAreBounded() throws IOException {
+        start(Setup.SINGLE_NODE);
+        limitMemory(0);
+        ConnectionMemory memory = entry.broker().memory().connections();
+        memory.tryAddOrphan(memory.limitBytes() / 2 - 5L * LARGE_BYTES / 2);
+        for (int i = 0; i < 5; i++) {
+            publishLarge().hangUp();
+        }
+        assertThat(dropped()).isEqualTo(3);
+
         limitMemory(Long.MAX_VALUE);
         assertThat(ready()).isEqualTo(2);
     }

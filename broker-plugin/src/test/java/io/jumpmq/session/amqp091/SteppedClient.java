@@ -119,7 +119,10 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         if (!closed) {
             closed = true;
             broker.forget(this);
-            broker.loop().run(machine::onClosed);
+            broker.loop().run(() -> {
+                machine.onLastBytes(unread);
+                machine.onClosed();
+            });
         }
     }
 

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.runtime.QueuePlacement;
+import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Permission;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
@@ -140,7 +141,7 @@ class AlarmTest {
         clearAlarm();
         assertThat(in.figures().unacknowledged()).isZero();
         assertThat(in.figures().ready()).isEqualTo(socketBreaks ? 1 : 0);
-        assertThat(talk.queue().ready()).isEqualTo(socketBreaks ? 0 : 1);
+        assertThat(talk.queue().ready()).isOne();
     }
 
     @Test
@@ -202,16 +203,33 @@ class AlarmTest {
         assertThat(talk.queue().ready()).isEqualTo(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 200})
+    void parkedAndUndecodedMessagesOutliveABrokenSocket(int messages) {
+        talk.fill(0);
+        raiseAlarm();
+        byte[] message = Conversation.message("x".repeat(100_000));
+        for (int i = 0; i < messages; i++) {
+            talk.publish(9, message);
+        }
+        talk.client.hangUp();
+        talk.pause();
+        assertThat(talk.queue().ready()).isZero();
+        clearAlarm();
+        assertThat(talk.queue().ready()).isEqualTo(messages);
+    }
+
     @Test
-    void aBrokenSocketDiscardsParkedMessagesAndTheLogSaysSo() {
+    void anOrphanWhosePermissionIsWithdrawnIsCountedAsDropped() {
         talk.fill(0);
         raiseAlarm();
         talk.publish(9, Conversation.EMPTY_MESSAGE);
         talk.client.hangUp();
+        talk.administer(new Command.SetPermission(SimulatedNode.VHOST, "guest", Permission.of("", "", "")));
         clearAlarm();
         assertThat(talk.queue().ready()).isZero();
-        assertThat(talk.client.log())
-                .containsExactly("closed during a resource alarm; messages discarded without being accepted: 1");
+        assertThat(talk.node.broker().counters().drops().total(DropReason.PUBLISHER_GONE))
+                .isOne();
     }
 
     @Test

@@ -211,7 +211,10 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
     void hangUp() {
         if (!closed) {
             closed = true;
-            loop.run(machine::onClosed);
+            loop.run(() -> {
+                machine.onLastBytes(unread);
+                machine.onClosed();
+            });
         }
     }
 
