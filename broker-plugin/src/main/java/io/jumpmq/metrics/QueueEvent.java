@@ -21,8 +21,8 @@ public sealed interface QueueEvent {
     /** An ordered ring's wait holds more messages than the queue's length limit, so the queue withholds credit. */
     record GateFull() implements QueueEvent {}
 
-    /** An elastic queue's members have joined or left, or their weights have changed. */
-    record Reassigned(Assignment before, Assignment after) implements QueueEvent {}
+    /** An elastic queue's members have joined or left, or their weights have changed. Each assignment comes with the scale of its weights. */
+    record Reassigned(Assignment before, int scaleBefore, Assignment after, int scaleAfter) implements QueueEvent {}
 
     /**
      * Nearly all recent messages fell into one bucket. Reported at most once an hour.

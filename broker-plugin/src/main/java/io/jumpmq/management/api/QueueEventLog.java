@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.metrics.QueueEvent;
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Assignment.Member;
@@ -21,7 +22,7 @@ public final class QueueEventLog {
     /** Logs an event. The queue's {@code toString} names it. */
     public static void log(Object queue, QueueEvent event) {
         if (event instanceof QueueEvent.Reassigned change) {
-            ELASTIC.info("{}: {}", queue, describe(change.before(), change.after()));
+            ELASTIC.info("{}: {}", queue, describe(change));
         } else if (event instanceof QueueEvent.Crowded crowded) {
             ELASTIC.warn(
                     "{}: nearly all messages fall into bucket {}, so one consumer gets them all: they have {} {}."
@@ -76,7 +77,9 @@ public final class QueueEventLog {
         }
     }
 
-    static String describe(Assignment before, Assignment after) {
+    static String describe(QueueEvent.Reassigned event) {
+        Assignment before = event.before();
+        Assignment after = event.after();
         List<String> causes = new ArrayList<>();
         for (Member member : before.members()) {
             if (after.member(member.id()) == null) {
@@ -85,8 +88,9 @@ public final class QueueEventLog {
         }
         for (Member member : after.members()) {
             Member old = before.member(member.id());
-            if (!member.equals(old)) {
-                causes.add("member '" + member.id() + "' " + change(old, member));
+            String change = change(old, member, event);
+            if (change != null) {
+                causes.add("member '" + member.id() + "' " + change);
             }
         }
         int moved = after.forEachMove(before, (bucket, from, to) -> {});
@@ -101,12 +105,15 @@ public final class QueueEventLog {
                 after.members().stream().filter(Member::present).count());
     }
 
-    private static String change(@Nullable Member old, Member now) {
+    /** Null if the member has not changed. */
+    private static @Nullable String change(@Nullable Member old, Member now, QueueEvent.Reassigned event) {
+        Number weight = Weights.valueOf(Weights.unscaled(now.weight(), event.scaleAfter()));
         if (!now.present()) {
-            return "left";
+            return now.equals(old) ? null : "left";
         } else if (old == null || !old.present()) {
-            return (old == null ? "joined" : "returned") + " with weight " + now.weight();
+            return (old == null ? "joined" : "returned") + " with weight " + weight;
         }
-        return "changed weight from " + old.weight() + " to " + now.weight();
+        Number former = Weights.valueOf(Weights.unscaled(old.weight(), event.scaleBefore()));
+        return former.equals(weight) ? null : "changed weight from " + former + " to " + weight;
     }
 }

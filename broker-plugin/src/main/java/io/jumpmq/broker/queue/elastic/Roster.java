@@ -178,7 +178,7 @@ public final class Roster {
             saveAtMillis = Math.max(nowMillis, savedAtMillis + SAVE_INTERVAL_MILLIS);
         }
         if (!edited.members().equals(before.members()) && balance() != Balance.FREE) {
-            events.accept(new QueueEvent.Reassigned(before, edited));
+            events.accept(new QueueEvent.Reassigned(before, scaleBefore, edited, scale));
         }
     }
 
