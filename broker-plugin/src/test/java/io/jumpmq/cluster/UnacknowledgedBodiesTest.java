@@ -119,13 +119,19 @@ class UnacknowledgedBodiesTest {
         Client worker = new Client(STABLE).consume("q");
         worker.awaitAll();
 
+        List<MemoryBudget> survivors = Stream.of(STABLE, ThreeBrokers.THIRD)
+                .map(node -> cluster.node(node).broker().memory())
+                .toList();
+        AtomicInteger shortages = new AtomicInteger();
+        survivors.forEach(memory -> memory.deliveryShortages().await(shortages::incrementAndGet));
+
         cluster.crash(LEADER);
         cluster.awaitFailover("q");
         cluster.run(5_000);
         assertThat(worker.received).as("duplicates").isEmpty();
-        for (int survivor : List.of(STABLE, ThreeBrokers.THIRD)) {
-            assertThat(cluster.node(survivor).broker().memory().heldBytes()).isLessThan(4L * BODY_BYTES);
-        }
+        assertThat(shortages)
+                .as("times that the claimed bodies filled the memory")
+                .hasValue(0);
 
         worker.nackAll(true);
         assertThat(worker.awaitAll()).isEqualTo(ALL);
