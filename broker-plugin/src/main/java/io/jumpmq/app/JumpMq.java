@@ -349,7 +349,7 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** What durable queues are that do not say it, in virtual hosts made from now on: {@code classic} or {@code quorum}. */
+        /** What durable queues are that do not say it, in virtual hosts made from now on: {@code classic}, {@code quorum} or {@code elastic}. */
         public Builder defaultQueueType(String type) {
             defaultQueueType = type;
             return this;

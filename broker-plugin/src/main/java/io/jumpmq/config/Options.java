@@ -62,7 +62,7 @@ public final class Options {
 
     public static final Option<String> DEFAULT_QUEUE_TYPE = new Option<>(
             "default_queue_type",
-            Kind.choice("classic", "quorum"),
+            Kind.choice("classic", "quorum", "elastic"),
             null,
             "The type of durable queues declared without x-queue-type. Applies to virtual hosts that are created "
                     + "after it is set and have no default queue type of their own.");

@@ -59,7 +59,7 @@ public final class ElasticArguments {
         FieldTable arguments = declare.arguments();
         VirtualHost vhost = catalog.vhost(declare.vhost());
         QueueRecord existing = vhost == null ? null : vhost.queue(declare.name());
-        if (!arguments.has(ELASTIC)
+        if (!(arguments.has(ELASTIC) || ElasticType.isNamedIn(arguments))
                 || (existing != null
                         && !existing.isElastic()
                         && Inequivalence.same(arguments, existing.arguments(), ELASTIC))) {
@@ -75,7 +75,8 @@ public final class ElasticArguments {
 
     /** A value of the wrong type counts too, so that it is refused instead of giving a plain queue. */
     public static boolean asksForIt(FieldTable arguments) {
-        return arguments.has(ELASTIC) && !Boolean.FALSE.equals(arguments.get(ELASTIC));
+        return ElasticType.isNamedIn(arguments)
+                || (arguments.has(ELASTIC) && !Boolean.FALSE.equals(arguments.get(ELASTIC)));
     }
 
     /** Whether a declaration asks a plain queue to be elastic. One that repeats what an earlier release stored does not. */
@@ -87,11 +88,19 @@ public final class ElasticArguments {
 
     /** A declaration that omits all these arguments matches an elastic queue, so that applications need not know of them. */
     public static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
-        if (existing.isElastic() && NAMES.stream().anyMatch(arguments::has)) {
-            Inequivalence.require(arguments, existing.arguments(), NAMES, existing);
+        FieldTable asked = withoutImplied(arguments);
+        if (existing.isElastic() && NAMES.stream().anyMatch(asked::has)) {
+            Inequivalence.require(asked, withoutImplied(existing.arguments()), NAMES, existing);
         } else if (wouldConvert(arguments, existing)) {
             Inequivalence.require(arguments, existing.arguments(), List.of(ELASTIC), existing);
         }
+    }
+
+    /** The type elastic implies {@code x-elastic=true}, so it makes no difference whether a declaration has it. */
+    private static FieldTable withoutImplied(FieldTable arguments) {
+        return ElasticType.isNamedIn(arguments) && Boolean.TRUE.equals(arguments.get(ELASTIC))
+                ? arguments.without(ELASTIC)
+                : arguments;
     }
 
     /**
@@ -112,7 +121,7 @@ public final class ElasticArguments {
                 throw given.invalid(name, "that is the exchange's argument; an elastic queue takes x-" + name);
             }
         }
-        if (!Boolean.TRUE.equals(given.read(ELASTIC))) {
+        if (arguments.has(ELASTIC) && !Boolean.TRUE.equals(given.read(ELASTIC))) {
             throw given.invalid(ELASTIC, "an elastic queue needs the boolean value true");
         } else if (arguments.has("x-max-priority")) {
             throw given.invalid("x-max-priority", "an elastic queue keeps each key in order, so it has no priorities");

@@ -65,11 +65,13 @@ public final class QueueArguments {
     private final FieldTable arguments;
     private final ArgumentReader given;
     private final EffectivePolicy policy;
+    private final boolean hasElasticType;
 
     private QueueArguments(Change.QueueDeclared declared, EffectivePolicy policy) {
         this.arguments = declared.arguments();
         this.given = new ArgumentReader(declared, NAMES);
         this.policy = policy;
+        this.hasElasticType = ElasticType.isNamedIn(arguments);
     }
 
     /**
@@ -92,7 +94,7 @@ public final class QueueArguments {
 
     /** Whether a queue that was declared with these is a quorum queue. */
     public static boolean isQuorum(FieldTable arguments) {
-        return "quorum".equals(arguments.text(TYPE));
+        return "quorum".equals(arguments.text(TYPE)) || ElasticType.isNamedIn(arguments);
     }
 
     private QueueSettings read(Change.QueueDeclared declared, Map<String, Integer> memberWeights) {
@@ -115,9 +117,9 @@ public final class QueueArguments {
         if (expires.isPresent() && expires.getAsLong() == 0) {
             throw given.invalid("x-expires", "{value_zero,0}");
         }
-        OptionalInt deliveryLimit = deliveryLimit();
-        Overflow overflow = overflow();
         String exchange = deadLetterExchange == null ? policy.text("dead-letter-exchange") : deadLetterExchange;
+        OptionalInt deliveryLimit = deliveryLimit(exchange != null);
+        Overflow overflow = overflow();
         return new QueueSettings(
                 quorum,
                 declared.durable(),
@@ -135,7 +137,7 @@ public final class QueueArguments {
                 given.truth("x-single-active-consumer"),
                 consumerTimeout(),
                 declared.elastic() ? ElasticArguments.settings(declared, policy, memberWeights) : null,
-                RetryArguments.settings(declared, policy),
+                RetryArguments.settings(declared, policy, exchange != null),
                 deduplication());
     }
 
@@ -148,11 +150,11 @@ public final class QueueArguments {
     }
 
     /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */
-    private OptionalInt deliveryLimit() {
+    private OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
         OptionalLong argument = given.integer(DELIVERY_LIMIT);
         Long ofPolicy = policy.number(Policy.DELIVERY_LIMIT);
         if (argument.isEmpty() && ofPolicy == null) {
-            return OptionalInt.empty();
+            return hasElasticType ? ElasticType.deliveryLimit(hasDeadLetterExchange) : OptionalInt.empty();
         }
         long limit = EffectivePolicy.tighter(DELIVERY_LIMIT, argument.orElse(-1), ofPolicy == null ? -1 : ofPolicy);
         return OptionalInt.of(limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit));
@@ -206,7 +208,7 @@ public final class QueueArguments {
         String type = given.text(TYPE);
         if (type == null || type.equals("classic")) {
             return false;
-        } else if (type.equals("quorum")) {
+        } else if (type.equals("quorum") || hasElasticType) {
             return true;
         } else if (type.equals("stream")) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "streams are not supported: " + given.queue());
@@ -217,7 +219,8 @@ public final class QueueArguments {
     private Overflow overflow() {
         String asked = given.text("x-overflow");
         String overflow = asked == null ? policy.text("overflow") : asked;
-        return switch (overflow == null ? "drop-head" : overflow) {
+        String byDefault = hasElasticType ? ElasticType.OVERFLOW : "drop-head";
+        return switch (overflow == null ? byDefault : overflow) {
             case "drop-head" -> Overflow.DROP_HEAD;
             case "reject-publish" -> Overflow.REJECT_PUBLISH;
             case "reject-publish-dlx" -> Overflow.REJECT_PUBLISH_DLX;
@@ -229,7 +232,8 @@ public final class QueueArguments {
     private boolean atLeastOnce() {
         String asked = given.text("x-dead-letter-strategy");
         String strategy = asked == null ? policy.text("dead-letter-strategy") : asked;
-        return switch (strategy == null ? "at-most-once" : strategy) {
+        String byDefault = hasElasticType ? ElasticType.DEAD_LETTER_STRATEGY : "at-most-once";
+        return switch (strategy == null ? byDefault : strategy) {
             case "at-most-once" -> false;
             case "at-least-once" -> true;
             default -> throw given.invalid("x-dead-letter-strategy", "invalid_dlx_strategy");

@@ -127,7 +127,7 @@ public enum QueueOption {
         return arguments.has(argument()) && parse(given) == null ? whyInvalid(given) : null;
     }
 
-    /** The value in effect: the lower of two integers, else the policy's, else the argument's. Null if unset. */
+    /** The value in effect: the lower of two integers, else the policy's, the argument's or the queue type's. Null if unset. */
     @Nullable
     Object value(FieldTable arguments, EffectivePolicy policy) {
         Object argument = parse(arguments.get(argument()));
@@ -135,7 +135,8 @@ public enum QueueOption {
         if (argument instanceof Long a && ofPolicy instanceof Long b) {
             return Math.min(a, b);
         }
-        return ofPolicy == null ? argument : ofPolicy;
+        Object given = ofPolicy == null ? argument : ofPolicy;
+        return given == null && ElasticType.isNamedIn(arguments) ? ElasticType.defaultOf(this) : given;
     }
 
     /** The arguments with an invalid value, each with the reason. */

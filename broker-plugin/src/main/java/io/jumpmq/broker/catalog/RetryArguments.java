@@ -11,8 +11,10 @@ final class RetryArguments {
 
     private RetryArguments() {}
 
-    static RetrySettings settings(Change.QueueDeclared declared, EffectivePolicy policy) {
+    static RetrySettings settings(
+            Change.QueueDeclared declared, EffectivePolicy policy, boolean hasDeadLetterExchange) {
         FieldTable arguments = declared.arguments();
+        boolean hasElasticType = ElasticType.isNamedIn(arguments);
         RetrySettings.Type type = QueueOption.RETRY_TYPE.value(arguments, policy) instanceof String word
                 ? RetrySettings.Type.valueOf(word.toUpperCase(Locale.ROOT))
                 : RetrySettings.Type.DISABLED;
@@ -21,11 +23,18 @@ final class RetryArguments {
         double multiplier = QueueOption.RETRY_MULTIPLIER.value(arguments, policy) instanceof Double factor
                 ? factor
                 : RetrySettings.LINEAR;
-        long defaultMax = multiplier == RetrySettings.LINEAR ? min : Math.max(min, DEFAULT_EXPONENTIAL_MAX_MILLIS);
+        long exponentialMax = hasElasticType ? ElasticType.MAX_DELAY_MILLIS : DEFAULT_EXPONENTIAL_MAX_MILLIS;
+        long defaultMax = multiplier == RetrySettings.LINEAR ? min : Math.max(min, exponentialMax);
         long given = QueueOption.RETRY_MAX.value(arguments, policy) instanceof Long millis ? millis : defaultMax;
         long max = given == 0 ? min : Math.max(given, floor);
-        boolean pauses = declared.elastic() && "pause".equals(QueueOption.ON_DELIVERY_LIMIT.value(arguments, policy));
-        return new RetrySettings(type, min, max, multiplier, pauses);
+        Object atLimit = QueueOption.ON_DELIVERY_LIMIT.value(arguments, policy);
+        if (atLimit == null && hasElasticType) {
+            atLimit = ElasticType.onDeliveryLimit(hasDeadLetterExchange);
+        }
+        boolean pauses = declared.elastic() && "pause".equals(atLimit);
+        // The retry types failed and returned exist to tell a reject from a nack.
+        boolean failsNacks = hasElasticType && type == RetrySettings.Type.ALL;
+        return new RetrySettings(type, min, max, multiplier, pauses, failsNacks);
     }
 
     /** No argument or user policy can set a delay below the minimum of an operator policy. */

@@ -52,9 +52,9 @@ final class VhostVerbs {
             metadata.put("tags", ctl.tags);
         }
         if (ctl.defaultQueueType != null) {
-            if (!List.of("classic", "quorum").contains(ctl.defaultQueueType)) {
+            if (!List.of("classic", "quorum", "elastic").contains(ctl.defaultQueueType)) {
                 throw CtlException.usage(
-                        "--default-queue-type must be classic or quorum, not '" + ctl.defaultQueueType + "'");
+                        "--default-queue-type must be classic, quorum or elastic, not '" + ctl.defaultQueueType + "'");
             }
             metadata.put("default_queue_type", ctl.defaultQueueType);
         }

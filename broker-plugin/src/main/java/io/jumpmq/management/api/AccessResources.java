@@ -163,7 +163,9 @@ public final class AccessResources {
             case "", "undefined" -> "";
             case "classic", "rabbit_classic_queue" -> "classic";
             case "quorum", "rabbit_quorum_queue" -> "quorum";
-            default -> throw HttpError.badRequest("default_queue_type must be classic or quorum, not '" + type + "'");
+            case "elastic" -> "elastic";
+            default ->
+                throw HttpError.badRequest("default_queue_type must be classic, quorum or elastic, not '" + type + "'");
         };
     }
 

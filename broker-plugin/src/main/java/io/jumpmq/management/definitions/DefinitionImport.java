@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
@@ -341,7 +342,7 @@ final class DefinitionImport {
             return;
         }
         arguments = withoutInvalid(element, arguments, QueueOption.faults(arguments));
-        if (type.equals("quorum") && arguments.get(QUEUE_TYPE) == null) {
+        if ((type.equals("quorum") || type.equals(ElasticType.NAME)) && arguments.get(QUEUE_TYPE) == null) {
             arguments = arguments.with(QUEUE_TYPE, new LongString(type.getBytes(UTF_8)));
         }
         element.add(new Command.DeclareQueue(

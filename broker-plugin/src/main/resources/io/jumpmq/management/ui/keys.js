@@ -47,7 +47,7 @@ export const POLICY = {
 /** Arguments of queues are named like keys of policies, and there are some more. */
 export const QUEUE_ARGUMENTS = {
     ...Object.fromEntries(Object.entries({ ...LIMITS, ...DEAD_LETTERS, ...CONSUMERS, ...ELASTIC }).map(([name, told]) => [`x-${name}`, told])),
-    "x-queue-type": ["text", "classic or quorum."],
+    "x-queue-type": ["text", "classic, quorum or elastic."],
     "x-quorum-initial-group-size": ["number", "Quorum queues only: the number of replicas. Default: 3."],
     "x-elastic": ["boolean", "Spreads keys over the queue's consumers, and keeps each key in order."],
     "x-elastic-buckets": ["number", "Elastic queues only: the number of buckets, from 16 to 65,536. Default: 4,096."],

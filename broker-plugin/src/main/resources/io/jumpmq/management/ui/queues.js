@@ -110,6 +110,7 @@ const TYPES = {
     "default of the virtual host": {},
     classic: { "x-queue-type": "classic" },
     quorum: { "x-queue-type": "quorum" },
+    elastic: { "x-queue-type": "elastic" },
     "elastic, classic": { "x-queue-type": "classic", "x-elastic": true },
     "elastic, quorum": { "x-queue-type": "quorum", "x-elastic": true },
 };
@@ -118,8 +119,10 @@ const TYPES = {
 function typeFields() {
     const header = textInput({});
     const headerField = field("Key header", header, "Leave empty to use the routing key.");
-    const type = choice(Object.keys(TYPES), { onchange: () => (headerField.hidden = !TYPES[type.value]["x-elastic"]) });
-    const hint = "A quorum queue is replicated. An elastic queue spreads keys over its consumers, each key in order.";
+    const type = choice(Object.keys(TYPES), { onchange: () => (headerField.hidden = !type.value.startsWith("elastic")) });
+    const hint =
+        "A quorum queue is replicated. An elastic queue spreads keys over its consumers, each key in order. " +
+        "The type elastic is replicated, and also balances, retries and discards duplicates by default.";
     headerField.hidden = true;
     const addTo = args => {
         const hasHeader = !headerField.hidden && header.value !== "";

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticArguments;
+import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -23,6 +24,9 @@ public final class ElasticUpgrade {
     /** The first version in which a weight may be a fraction. */
     private static final int FRACTIONS = 6;
 
+    /** The first version that has the {@linkplain ElasticType queue type elastic}. An older node refuses it. */
+    private static final int TYPE = 6;
+
     private ElasticUpgrade() {}
 
     static boolean isComplete(ClusterRecord cluster) {
@@ -35,6 +39,9 @@ public final class ElasticUpgrade {
      * @throws AmqpException PRECONDITION_FAILED if it needs elastic queues, and a member does not have them
      */
     public static void requireProposable(Command command, Catalog catalog) {
+        if (namesType(command)) {
+            requireType(catalog.cluster());
+        }
         if (needsElasticQueues(command, catalog) && !isComplete(catalog.cluster())) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
@@ -46,6 +53,21 @@ public final class ElasticUpgrade {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "weights below 1 are not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
+    private static boolean namesType(Command command) {
+        return (command instanceof Command.DeclareQueue declare && ElasticType.isNamedIn(declare.arguments()))
+                || (command instanceof Command.CreateVhost create
+                        && ElasticType.NAME.equals(create.defaultQueueType()));
+    }
+
+    /** Refuses the queue type elastic (406) while a member does not have it. */
+    static void requireType(ClusterRecord cluster) {
+        if (!cluster.allKnow(TYPE)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "the queue type elastic is not supported by all nodes of the cluster: finish the upgrade first");
         }
     }
 
@@ -73,6 +95,14 @@ public final class ElasticUpgrade {
         if (command.catalogVersion() < FRACTIONS && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesFractions)) {
             throw AdmissionRefusal.unsupported(command, "weights below 1");
         }
+        if (command.catalogVersion() < TYPE && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesType)) {
+            throw AdmissionRefusal.unsupported(command, "queue type elastic");
+        }
+    }
+
+    /** Only queues count: an older node reads a virtual host's default, and all nodes then refuse the declarations. */
+    private static boolean usesType(VirtualHost vhost) {
+        return vhost.queues().stream().anyMatch(queue -> ElasticType.isNamedIn(queue.arguments()));
     }
 
     private static boolean usesFractions(VirtualHost vhost) {

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ElasticType;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueOption;
@@ -42,6 +43,9 @@ public final class OptionUpgrade {
     }
 
     static void requireValid(Change.QueueDeclared declared, ClusterRecord cluster) {
+        if (ElasticType.isNamedIn(declared.arguments())) {
+            ElasticUpgrade.requireType(cluster);
+        }
         if (cluster.allKnow(QueueOption.FIRST_VERSION)) {
             QueueOption.requireValid(declared, cluster);
             if (isAuto(declared.arguments()) && !cluster.allKnow(AUTO_BALANCE)) {

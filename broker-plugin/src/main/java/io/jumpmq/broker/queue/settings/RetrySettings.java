@@ -5,10 +5,17 @@ package io.jumpmq.broker.queue.settings;
  *
  * @param multiplier by which each delay exceeds the one before; {@link #LINEAR} if failures add {@code minMillis}
  * @param pausesAtLimit whether the delivery limit pauses a key instead of dead-lettering its message
+ * @param failsNacks whether a nack with requeue is a failure even though retries are delayed
  */
-public record RetrySettings(Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit) {
+public record RetrySettings(
+        Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit, boolean failsNacks) {
     public static final double LINEAR = 0;
     public static final RetrySettings NONE = new RetrySettings(Type.DISABLED, 0, 0, LINEAR, false);
+
+    /** With RabbitMQ's rule for nacks. */
+    public RetrySettings(Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit) {
+        this(type, minMillis, maxMillis, multiplier, pausesAtLimit, false);
+    }
 
     /** Which messages are delayed. */
     public enum Type {
@@ -24,7 +31,7 @@ public record RetrySettings(Type type, long minMillis, long maxMillis, double mu
 
     /** Whether a nack with requeue is a failure, which lengthens the delay and counts towards the delivery limit. */
     public boolean countsNacks() {
-        return !isEnabled();
+        return failsNacks || !isEnabled();
     }
 
     /** Whether a message that has failed, or else was only returned, is delayed. */

@@ -1,0 +1,57 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.settings.IdSource;
+import io.jumpmq.value.FieldTable;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The defaults of {@code x-queue-type=elastic}. Such a queue is an elastic quorum queue, and each default applies only if
+ * neither an argument nor a policy sets it. The defaults are not stored, so changing one here changes existing queues.
+ */
+public final class ElasticType {
+    public static final String NAME = "elastic";
+
+    /** A full queue drops nothing. At-least-once dead-lettering also needs this. */
+    static final String OVERFLOW = "reject-publish";
+
+    static final String DEAD_LETTER_STRATEGY = "at-least-once";
+
+    /** The default of the longest delay, unless the first delay is longer. */
+    static final long MAX_DELAY_MILLIS = 300_000;
+
+    private static final long FIRST_DELAY_MILLIS = 1_000;
+    private static final double DELAY_MULTIPLIER = 2;
+    private static final long WINDOW_MILLIS = 300_000;
+    private static final int MAX_FAILURES = 20;
+
+    private ElasticType() {}
+
+    public static boolean isNamedIn(FieldTable arguments) {
+        return NAME.equals(arguments.text(QueueArguments.TYPE));
+    }
+
+    /** Null if the type has no fixed default for the option. */
+    static @Nullable Object defaultOf(QueueOption option) {
+        return switch (option) {
+            case BALANCE -> Balance.AUTO.text();
+            case DEDUPLICATION_WINDOW -> WINDOW_MILLIS;
+            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER; // Many applications repeat message ids.
+            case RETRY_TYPE -> "all";
+            case RETRY_MIN -> FIRST_DELAY_MILLIS;
+            case RETRY_MULTIPLIER -> DELAY_MULTIPLIER;
+            case RETRY_MAX, ON_DELIVERY_LIMIT -> null;
+        };
+    }
+
+    /** A delivery limit counts the retries, so it is one less than the failures. The server's default never applies. */
+    static OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
+        return OptionalInt.of(hasDeadLetterExchange ? MAX_FAILURES - 1 : Integer.MAX_VALUE);
+    }
+
+    /** What happens at a delivery limit. Without a dead-letter exchange, dead-lettering would drop the message. */
+    static String onDeliveryLimit(boolean hasDeadLetterExchange) {
+        return hasDeadLetterExchange ? "dead-letter" : "pause";
+    }
+}
