@@ -1,0 +1,141 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.cluster.WorkLedger.Job;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/** A connection of a {@link KeyedWorkStory}. Its one channel publishes with confirms, and may consume from one queue. */
+final class WorkClient implements SimulatedClient.Listener {
+    private static final int CHANNEL = 1;
+    private static final String CONSUMER_TAG = "c";
+    private static final FieldTable PROPERTIES =
+            FieldTable.of(Map.of("capabilities", FieldTable.of(Map.of("consumer_cancel_notify", true))));
+
+    final ClusteredNode node;
+    final int id;
+
+    private final WorkLedger jobs;
+    private final SimulatedClient peer;
+    private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
+    private final NavigableMap<Long, Job> held = new TreeMap<>();
+    private String queue = "";
+    private long published;
+    private boolean isOpen = true;
+    private boolean isLeaving;
+
+    WorkClient(ClusteredNode node, int id, WorkLedger jobs) {
+        this.node = node;
+        this.id = id;
+        this.jobs = jobs;
+        var loops = node.broker().loops();
+        this.peer = new SimulatedClient(node.broker(), id, loops.get(id % loops.size()), this, PROPERTIES);
+        send(new Method.ChannelOpen());
+        send(new Method.ConfirmSelect(false));
+    }
+
+    private void send(Method method) {
+        peer.send(CHANNEL, method);
+    }
+
+    void publish(Job job) {
+        unconfirmed.put(++published, job);
+        jobs.published(job, id);
+        FieldTable headers = FieldTable.of(Map.of("x-deduplication-header", job.id));
+        MessageProperties properties = new MessageProperties(
+                null, null, headers, 2, null, null, null, null, null, null, null, null, null, null);
+        peer.publish(CHANNEL, RingClient.RING, job.key, properties, job.name);
+    }
+
+    int unanswered() {
+        return unconfirmed.size();
+    }
+
+    WorkClient consume(String from, int prefetch) {
+        queue = from;
+        send(new Method.BasicQos(0, prefetch, false));
+        send(new Method.BasicConsume(from, CONSUMER_TAG, false, false, false, false, FieldTable.EMPTY));
+        return this;
+    }
+
+    /** The queue that it consumes from; empty for a publisher. */
+    String queue() {
+        return queue;
+    }
+
+    /** The job of its oldest unsettled delivery; null if it has none, or has stopped working. */
+    Job next() {
+        return held.isEmpty() || isLeaving ? null : held.firstEntry().getValue();
+    }
+
+    void ack() {
+        send(new Method.BasicAck(held.pollFirstEntry().getKey(), false));
+    }
+
+    void reject(boolean requeue) {
+        send(new Method.BasicReject(held.pollFirstEntry().getKey(), requeue));
+    }
+
+    void nack() {
+        send(new Method.BasicNack(held.pollFirstEntry().getKey(), false, true));
+    }
+
+    /** Leaves as in a deployment: it cancels its consumer, and then closes its channel with deliveries unsettled. */
+    void leaveInOrder() {
+        if (!isLeaving) {
+            isLeaving = true;
+            send(new Method.BasicCancel(CONSUMER_TAG, false));
+        }
+    }
+
+    boolean isOpen() {
+        return isOpen;
+    }
+
+    /** Ends the connection without a word, as a killed process does. */
+    void hangUp() {
+        isOpen = false;
+        held.clear();
+        List.copyOf(unconfirmed.values()).forEach(jobs::unanswered);
+        unconfirmed.clear();
+        peer.hangUp();
+    }
+
+    void listen() {
+        peer.listen();
+    }
+
+    @Override
+    public void received(int channel, Method method, SimulatedClient.Content content) {
+        if (!isOpen) {
+            return;
+        }
+        if (method instanceof Method.BasicAck ack) {
+            Map<Long, Job> answered = answered(ack.deliveryTag(), ack.multiple());
+            answered.values().forEach(jobs::confirmed);
+            answered.clear();
+        } else if (method instanceof Method.BasicNack nack) {
+            Map<Long, Job> answered = answered(nack.deliveryTag(), nack.multiple());
+            answered.values().forEach(jobs::unanswered);
+            answered.clear();
+        } else if (method instanceof Method.BasicDeliver delivery) {
+            held.put(delivery.deliveryTag(), jobs.delivered(queue, content, delivery.redelivered()));
+        } else if (method instanceof Method.BasicCancelOk) {
+            send(new Method.ChannelClose(200, "deployment", 0, 0));
+        } else if (method instanceof Method.BasicCancel
+                || method instanceof Method.ChannelClose
+                || method instanceof Method.ChannelCloseOk
+                || method instanceof Method.ConnectionClose) {
+            hangUp();
+        }
+    }
+
+    private Map<Long, Job> answered(long tag, boolean multiple) {
+        return unconfirmed.subMap(multiple ? 0 : tag, true, tag, true);
+    }
+}

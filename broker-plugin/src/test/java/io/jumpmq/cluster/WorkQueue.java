@@ -1,0 +1,68 @@
+package io.jumpmq.cluster;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/** A queue of a {@link KeyedWorkStory}, with a random combination of features. */
+record WorkQueue(String name, Map<String, Object> arguments) {
+    static final int DELIVERY_LIMIT = 3;
+
+    static WorkQueue draw(String name, boolean isQuorum, SplittableRandom random) {
+        Map<String, Object> arguments = new HashMap<>();
+        if (isQuorum) {
+            arguments.putAll(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1));
+        }
+        if (random.nextInt(4) == 0) {
+            arguments.put("x-single-active-consumer", true);
+        } else {
+            drawElastic(arguments, random);
+        }
+        if (random.nextInt(4) != 0) {
+            arguments.put("x-deduplication-window", 3_600_000);
+        }
+        if (random.nextInt(4) != 0) {
+            arguments.putAll(
+                    Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", WorkLedger.DEAD_LETTERS));
+        }
+        if (random.nextInt(4) == 0) {
+            arguments.put("x-message-ttl", random.nextInt(1_000, 8_000));
+        }
+        if (random.nextInt(4) == 0) {
+            arguments.put("x-max-length", random.nextInt(5, 30));
+            arguments.put("x-overflow", random.nextBoolean() ? "drop-head" : "reject-publish");
+        }
+        return new WorkQueue(name, arguments);
+    }
+
+    private static void drawElastic(Map<String, Object> arguments, SplittableRandom random) {
+        arguments.putAll(Map.of("x-elastic", true, "x-elastic-buckets", 16));
+        List<String> balances = List.of("keys", "load", "free", "auto");
+        arguments.put("x-balance", balances.get(random.nextInt(balances.size())));
+        if (random.nextInt(5) != 0) {
+            arguments.putAll(Map.of(
+                    "x-delayed-retry-type", "all",
+                    "x-delayed-retry-min", random.nextInt(20, 400),
+                    "x-delivery-limit", DELIVERY_LIMIT,
+                    "x-on-delivery-limit", random.nextInt(3) == 0 ? "pause" : "dead-letter"));
+        }
+    }
+
+    boolean isQuorum() {
+        return arguments.containsKey("x-queue-type");
+    }
+
+    boolean isElastic() {
+        return arguments.containsKey("x-elastic");
+    }
+
+    boolean deduplicates() {
+        return arguments.containsKey("x-deduplication-window");
+    }
+
+    /** Whether it ends a ring's wait rather than drop a held message. */
+    boolean dropsHead() {
+        return "drop-head".equals(arguments.get("x-overflow"));
+    }
+}
