@@ -104,7 +104,9 @@ final class KeyedWorkStory extends Story {
             loseNode(pick(cluster.nodes()));
         }
         awaitEveryKey();
-        await("every confirmed message is delivered or counted", () -> jobs.missing().size() <= drops());
+        await(
+                "every confirmed message is delivered or counted",
+                () -> jobs.missing().size() <= drops());
         if (keepsOrder) {
             jobs.checkOrder();
         }
@@ -211,12 +213,9 @@ final class KeyedWorkStory extends Story {
         jobs.leaderMayBeLost();
         crash(lost);
         ClusteredNode survivor = serving().findFirst().orElseThrow();
-        await("the failover", () -> broker(survivor)
-                .catalog()
-                .cluster()
-                .availability()
-                .down()
-                .contains(lost.id()));
+        await(
+                "the failover",
+                () -> broker(survivor).catalog().cluster().availability().down().contains(lost.id()));
         List<String> stranded = QUEUES.stream()
                 .filter(name -> !queues.get(name).isQuorum())
                 .filter(name -> record(survivor, name).leaderNode().node().equals(lost.id()))
@@ -274,8 +273,8 @@ final class KeyedWorkStory extends Story {
             QueueLeader leader = record == null ? null : leaderOn(node, record);
             if (leader != null) {
                 Loop loop = node.broker().loops().get(0);
-                Runnable request = () ->
-                        leader.keys().act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {
+                Runnable request = () -> leader.keys()
+                        .act(loop, action, key.getBytes(UTF_8), KeyOperations.ANY_POSITION, reply -> {
                             if (reply.equals(new QueueReply.Answered<>(Outcome.DONE))) {
                                 done.run();
                             }
@@ -325,7 +324,9 @@ final class KeyedWorkStory extends Story {
     /** Deletes a queue with its backlog, and declares another. The cluster is healed first, so that a node counts the drops. */
     private void replace(ClusteredNode node, String name) throws IOException {
         heal();
-        insist(node, RingCommands.setWeights(List.of(QUEUES.get((QUEUES.indexOf(name) + 1) % QUEUES.size())), queue -> 1));
+        insist(
+                node,
+                RingCommands.setWeights(List.of(QUEUES.get((QUEUES.indexOf(name) + 1) % QUEUES.size())), queue -> 1));
         cluster.trace("delete " + name);
         for (int attempt = 0; record(node, name) != null; attempt++) {
             assertThat(attempt).as("attempts to delete %s", name).isLessThan(100);
@@ -333,8 +334,9 @@ final class KeyedWorkStory extends Story {
             cluster.await("an answer to the deletion", answer::isDone);
             cluster.run(200);
         }
-        cluster.await("all nodes have deleted " + name, () -> cluster.nodes().stream()
-                .allMatch(each -> each.hasBegun() && record(each, name) == null));
+        cluster.await(
+                "all nodes have deleted " + name,
+                () -> cluster.nodes().stream().allMatch(each -> each.hasBegun() && record(each, name) == null));
         cluster.run(200);
         clients.forEach(WorkClient::listen);
         counts.add("deletions");
@@ -469,7 +471,9 @@ final class KeyedWorkStory extends Story {
         await(
                 "no queue waits, and every publish is answered",
                 () -> clients.stream().allMatch(client -> client.unanswered() == 0)
-                        && running().allMatch(node -> node.broker().vhost().drains().all().isEmpty()));
+                        && running()
+                                .allMatch(node ->
+                                        node.broker().vhost().drains().all().isEmpty()));
     }
 
     /** Meanwhile consumers work, and an operator resumes paused keys. */
@@ -521,7 +525,8 @@ final class KeyedWorkStory extends Story {
         return cluster.describe() + "\ntimeout " + timeoutMillis + "\n" + queues.values() + "\n" + drops() + " drops, "
                 + missing.size() + " missing: " + missing.stream().limit(10).toList() + "\nfirst waits: "
                 + running()
-                        .flatMap(node -> node.broker().vhost().drains().all().stream().limit(1))
+                        .flatMap(node ->
+                                node.broker().vhost().drains().all().stream().limit(1))
                         .toList();
     }
 

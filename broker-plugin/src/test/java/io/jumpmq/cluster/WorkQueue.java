@@ -42,10 +42,14 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         arguments.put("x-balance", balances.get(random.nextInt(balances.size())));
         if (random.nextInt(5) != 0) {
             arguments.putAll(Map.of(
-                    "x-delayed-retry-type", "all",
-                    "x-delayed-retry-min", random.nextInt(20, 400),
-                    "x-delivery-limit", DELIVERY_LIMIT,
-                    "x-on-delivery-limit", random.nextInt(3) == 0 ? "pause" : "dead-letter"));
+                    "x-delayed-retry-type",
+                    "all",
+                    "x-delayed-retry-min",
+                    random.nextInt(20, 400),
+                    "x-delivery-limit",
+                    DELIVERY_LIMIT,
+                    "x-on-delivery-limit",
+                    random.nextInt(3) == 0 ? "pause" : "dead-letter"));
         }
     }
 
