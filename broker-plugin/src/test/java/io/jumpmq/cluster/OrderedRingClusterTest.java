@@ -1,5 +1,6 @@
 package io.jumpmq.cluster;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -122,24 +123,25 @@ class OrderedRingClusterTest extends ReplicationScenario {
         if (changes) {
             moveToB();
         }
-        publisher.publish("key", "second");
-        publisher.publish("", "a", "direct", 0);
-        run(100);
-        if (fails) {
-            faults.crash(leader);
-        } else {
-            faults.breakLanes(leader, third);
-        }
-        faults.healNetwork();
-        run(8_000);
+        loseAnswers(fails);
 
-        assertThat(publisher.confirmed).hasSize(4);
-        assertThat(Stream.concat(losing.held().stream(), gaining.held().stream()))
-                .containsExactlyInAnyOrder("second", "direct");
-    }
+assertThat(publisher.confirmed.values()).containsExactly("first", "once");
+assertThat(losing.held()).isEmpty();
+assertThat(gaining.held()).isEmpty(); }
 
-    @Test
-    void aRefusalIsRememberedBesideConsumedPublishes() throws IOException {
+/** The answers to the third node are lost with its lanes, and it resends. */
+private void loseAnswers(boolean leaderFails) {
+if (leaderFails) {
+// As the next leader, it would lack all that it has missed.
+cluster.await("the third node's removal", () -> !stable.broker().vhost().queue("a").replicas().inSync().contains(third.id()));
+run(200); faults.crash(leader); }
+faults.breakLanes(leader, third);
+faults.healNetwork();
+run(8_000); }
+
+    @ParameterizedTest(name = "leader fails: {0}")
+@ValueSource(booleans = {false, true})
+void aRefusalIsRememberedBesideConsumedPublishes(boolean fails) throws IOException {
         start("quorum");
         RingClient gaining = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
@@ -149,10 +151,8 @@ class OrderedRingClusterTest extends ReplicationScenario {
         publisher.publish("", "a", "after", 0);
         run(100);
         assertThat(List.of(losing.ack(), losing.ack())).containsExactly("before", "after");
-        run(100);
-        faults.crash(leader);
-        faults.healNetwork();
-        run(8_000);
+run(100);
+loseAnswers(fails);
 
         assertThat(publisher.confirmed).hasSize(4);
         assertThat(losing.held()).isEmpty();
@@ -170,10 +170,8 @@ class OrderedRingClusterTest extends ReplicationScenario {
         connect(stable).publishWithId("key", "id");
         RingClient losing = publishUnanswered(publisher, () -> publisher.publishWithId("key", "id"));
         losing.ack();
-        moveToB();
-        faults.crash(leader);
-        faults.healNetwork();
-        run(8_000);
+moveToB();
+loseAnswers(true);
 
         assertThat(publisher.confirmed).hasSize(2);
         assertThat(gaining.held()).isEmpty();

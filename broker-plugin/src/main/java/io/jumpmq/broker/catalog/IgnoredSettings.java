@@ -209,7 +209,9 @@ public final class IgnoredSettings {
         } else if (QueueOption.of(key) == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
             return "delayed-retry-max is lower, so every delay is "
                     + settings.retry().maxMillis() + " ms";
-        } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
+        } else if (QueueOption.of(key) == QueueOption.DEDUPLICATION_HEADER && !settings.deduplication().isEnabled()) {
+ return "the queue has no deduplication window: set x-deduplication-window";
+ } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
             return "the queue has no dead-letter exchange";
         } else if (!settings.quorum()) {
             return onClassicQueue(key);
@@ -228,7 +230,7 @@ public final class IgnoredSettings {
             return null;
         } else if (known.contains(key) || known.contains(PREFIX + key)) {
             return "use the name " + (known.contains(key) ? key : PREFIX + key);
-        } else if (key.equals("message-deduplication")) {
+        } else if (key.equals("message-deduplication") || key.equals("cache-ttl") || key.equals("cache-size")) {
             return "to discard messages with a repeated id, set x-deduplication-window on the queue";
         } else if (key.startsWith("ha-")) {
             return "mirroring is not supported; only quorum queues are replicated";
