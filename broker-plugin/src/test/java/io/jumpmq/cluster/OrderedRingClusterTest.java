@@ -1,6 +1,5 @@
 package io.jumpmq.cluster;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,10 +10,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An ordered ring whose keys move from queue a, on the node {@code leader}, to queue b on another. */
 class OrderedRingClusterTest extends ReplicationScenario {
@@ -125,23 +124,34 @@ class OrderedRingClusterTest extends ReplicationScenario {
         }
         loseAnswers(fails);
 
-assertThat(publisher.confirmed.values()).containsExactly("first", "once");
-assertThat(losing.held()).isEmpty();
-assertThat(gaining.held()).isEmpty(); }
+        assertThat(publisher.confirmed.values()).containsExactly("first", "once");
+        assertThat(losing.held()).isEmpty();
+        assertThat(gaining.held()).isEmpty();
+    }
 
-/** The answers to the third node are lost with its lanes, and it resends. */
-private void loseAnswers(boolean leaderFails) {
-if (leaderFails) {
-// As the next leader, it would lack all that it has missed.
-cluster.await("the third node's removal", () -> !stable.broker().vhost().queue("a").replicas().inSync().contains(third.id()));
-run(200); faults.crash(leader); }
-faults.breakLanes(leader, third);
-faults.healNetwork();
-run(8_000); }
+    /** The answers to the third node are lost with its lanes, and it resends. */
+    private void loseAnswers(boolean leaderFails) {
+        if (leaderFails) {
+            // As the next leader, it would lack all that it has missed.
+            cluster.await(
+                    "the third node's removal",
+                    () -> !stable.broker()
+                            .vhost()
+                            .queue("a")
+                            .replicas()
+                            .inSync()
+                            .contains(third.id()));
+            run(200);
+            faults.crash(leader);
+        }
+        faults.breakLanes(leader, third);
+        faults.healNetwork();
+        run(8_000);
+    }
 
     @ParameterizedTest(name = "leader fails: {0}")
-@ValueSource(booleans = {false, true})
-void aRefusalIsRememberedBesideConsumedPublishes(boolean fails) throws IOException {
+    @ValueSource(booleans = {false, true})
+    void aRefusalIsRememberedBesideConsumedPublishes(boolean fails) throws IOException {
         start("quorum");
         RingClient gaining = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
@@ -151,8 +161,8 @@ void aRefusalIsRememberedBesideConsumedPublishes(boolean fails) throws IOExcepti
         publisher.publish("", "a", "after", 0);
         run(100);
         assertThat(List.of(losing.ack(), losing.ack())).containsExactly("before", "after");
-run(100);
-loseAnswers(fails);
+        run(100);
+        loseAnswers(fails);
 
         assertThat(publisher.confirmed).hasSize(4);
         assertThat(losing.held()).isEmpty();
@@ -170,8 +180,8 @@ loseAnswers(fails);
         connect(stable).publishWithId("key", "id");
         RingClient losing = publishUnanswered(publisher, () -> publisher.publishWithId("key", "id"));
         losing.ack();
-moveToB();
-loseAnswers(true);
+        moveToB();
+        loseAnswers(true);
 
         assertThat(publisher.confirmed).hasSize(2);
         assertThat(gaining.held()).isEmpty();

@@ -227,7 +227,7 @@ class DeduplicationApiTest {
         channel.queueDeclare("q", true, false, false, Map.of("x-message-deduplication", true));
 
         assertThat(document("q").toString()).contains("set x-deduplication-window");
-channel.queueDeclare("named", true, false, false, Map.of("x-deduplication-header", "order"));
-assertThat(document("named").toString()).contains("the queue has no deduplication window");
+        channel.queueDeclare("named", true, false, false, Map.of("x-deduplication-header", "order"));
+        assertThat(document("named").toString()).contains("the queue has no deduplication window");
     }
 }

@@ -55,8 +55,7 @@ public final class IgnoredSettings {
             Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
 
     private interface Rule {
-        @Nullable
-        String whyIgnored(String key);
+        @Nullable String whyIgnored(String key);
     }
 
     private IgnoredSettings() {}
@@ -209,9 +208,10 @@ public final class IgnoredSettings {
         } else if (QueueOption.of(key) == QueueOption.RETRY_MIN && RetryArguments.isMaximumBelowMinimum(queue)) {
             return "delayed-retry-max is lower, so every delay is "
                     + settings.retry().maxMillis() + " ms";
-        } else if (QueueOption.of(key) == QueueOption.DEDUPLICATION_HEADER && !settings.deduplication().isEnabled()) {
- return "the queue has no deduplication window: set x-deduplication-window";
- } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
+        } else if (QueueOption.of(key) == QueueOption.DEDUPLICATION_HEADER
+                && !settings.deduplication().isEnabled()) {
+            return "the queue has no deduplication window: set x-deduplication-window";
+        } else if (key.equals("dead-letter-routing-key") && settings.deadLetterExchange() == null) {
             return "the queue has no dead-letter exchange";
         } else if (!settings.quorum()) {
             return onClassicQueue(key);
