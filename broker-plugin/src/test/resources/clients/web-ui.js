@@ -168,6 +168,8 @@ const scenarios = {
     await page.getByRole('button', {name: 'Release…'}).click();
     await page.getByRole('button', {name: 'Release', exact: true}).click();
     await waits.waitFor({state: 'detached'});
+    await page.getByText('The ring gave up order after 1 change.').waitFor();
+    await page.getByRole('table', {name: 'Change history'}).getByText('gave up order').waitFor();
     await window.close();
   },
 

@@ -49,7 +49,10 @@ class UnreachableChainTest {
         RingClient client = new RingClient(alive.broker(), 1).consume("healthy", 1);
         client.publish("key", "new");
 
-        cluster.await("the healthy queue delivers", TIMEOUT_MILLIS + 1_000, () -> {
+        cluster.run(TIMEOUT_MILLIS / 2);
+        client.listen();
+        assertThat(client.held()).isEmpty();
+        cluster.await("the healthy queue delivers", TIMEOUT_MILLIS / 2 + 1_000, () -> {
             client.listen();
             return !client.held().isEmpty();
         });
