@@ -100,6 +100,18 @@ class Amqp10ManagementTest {
     }
 
     @Test
+    @JumpMqOnly("RabbitMQ refuses the queue type elastic")
+    void theTypeElasticIsReportedAsQuorumWhichTheClientKnows() throws Exception {
+        String name = broker.newQueueName();
+        Management.QueueInfo declared =
+                management.queue(name).argument("x-queue-type", "elastic").declare();
+
+        assertThat(declared.type()).isEqualTo(Management.QueueType.QUORUM);
+        assertThat(declared.arguments()).containsEntry("x-queue-type", "elastic");
+        broker.channel().queueDeclare(name, true, false, false, Map.of("x-queue-type", "elastic"));
+    }
+
+    @Test
     void aQueueIsDeclaredDescribedPurgedAndDeleted() throws Exception {
         String name = broker.newQueueName();
         Management.QueueInfo declared = management

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -8,13 +10,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the policies of a virtual host come to for one queue or exchange: the user's that counts, the operator's that
  * counts, and both together.
+ *
+ * @param displaced the other policies that match it
  */
 public record EffectivePolicy(
-        @Nullable Policy policy, @Nullable Policy operatorPolicy, Map<String, Object> definition) {
-    public static final EffectivePolicy NONE = new EffectivePolicy(null, null, Map.of());
+        @Nullable Policy policy, @Nullable Policy operatorPolicy, Map<String, Object> definition, List<Policy> displaced) {
+    public static final EffectivePolicy NONE = new EffectivePolicy(null, null, Map.of(), List.of());
 
     /** Of the policies that fit, the one of the highest priority; of several such, the one whose name comes first. */
-    private static final Comparator<Policy> ORDER =
+    static final Comparator<Policy> ORDER =
             Comparator.comparingInt(Policy::priority).reversed().thenComparing(Policy::name);
 
     public static EffectivePolicy of(Iterable<Policy> policies, Change.QueueDeclared queue) {
@@ -35,8 +39,10 @@ public record EffectivePolicy(
     private static EffectivePolicy of(Iterable<Policy> policies, Policy.Target kind, String name) {
         Policy user = null;
         Policy operator = null;
+        List<Policy> matching = new ArrayList<>();
         for (Policy policy : policies) {
             if (policy.applies(kind, name)) {
+                matching.add(policy);
                 if (policy.operator()) {
                     operator = first(operator, policy);
                 } else {
@@ -44,7 +50,12 @@ public record EffectivePolicy(
                 }
             }
         }
-        return user == null && operator == null ? NONE : new EffectivePolicy(user, operator, merged(user, operator));
+        if (matching.isEmpty()) {
+            return NONE;
+        }
+        matching.remove(user);
+        matching.remove(operator);
+        return new EffectivePolicy(user, operator, merged(user, operator), List.copyOf(matching));
     }
 
     private static Policy first(@Nullable Policy best, Policy other) {

@@ -164,7 +164,7 @@ public final class IgnoredSettings {
         return reason == null ? unfit(key, queue) : reason;
     }
 
-    private static @Nullable String inPolicy(String key, Policy.Target target) {
+    static @Nullable String inPolicy(String key, Policy.Target target) {
         if (Policy.keysWithoutEffect().contains(key)) {
             return unsupported(key, Set.of());
         }

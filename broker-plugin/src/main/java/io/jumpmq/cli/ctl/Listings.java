@@ -133,6 +133,7 @@ final class Listings {
                     "policy",
                     "operator_policy",
                     "effective_policy_definition",
+                    "effective_settings",
                     "exclusive",
                     "exclusive_consumer_tag",
                     "single_active_consumer_tag",

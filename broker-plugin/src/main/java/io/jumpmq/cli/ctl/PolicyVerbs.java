@@ -1,5 +1,6 @@
 package io.jumpmq.cli.ctl;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import java.util.LinkedHashMap;
@@ -38,10 +39,20 @@ final class PolicyVerbs {
         policy.put("definition", JsonArgument.object(arguments.get(2)));
         policy.put("priority", ctl.priority);
         policy.put("apply-to", ctl.applyTo);
-        ctl.client()
-                .put(
-                        ManagementClient.path(operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0)),
-                        policy);
+        String path = ManagementClient.path(operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0));
+        ctl.client().put(path, policy);
+        warnOfConflicts(ctl, path);
+    }
+
+    private static void warnOfConflicts(CtlCommand ctl, String path) {
+        ctl.console().flush();
+        try {
+            for (JsonNode conflict : ctl.client().get(path).path("policy_conflicts")) {
+                ctl.console().err().println("Warning: " + conflict.path("message").asText());
+            }
+        } catch (ManagementException e) { // The policy is set, so the command has succeeded.
+            ctl.console().err().println("Warning: cannot check for conflicts with other policies: " + e.getMessage());
+        }
     }
 
     private static void clearPolicy(CtlCommand ctl, List<String> arguments, boolean operator) {

@@ -1,5 +1,7 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.PolicyConflict;
+import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class Documents {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSxxx").withZone(ZoneOffset.UTC);
+
+    private static final int MAX_CONFLICTS = 20;
 
     private Documents() {}
 
@@ -95,6 +99,33 @@ public final class Documents {
         return map;
     }
 
+    /** Adds the field {@code policy_conflicts} if there are any, and returns the document. */
+    static Map<String, @Nullable Object> conflicts(Map<String, @Nullable Object> document, List<PolicyConflict> conflicts) {
+        if (!conflicts.isEmpty()) {
+            document.put("policy_conflicts", conflicts.stream().limit(MAX_CONFLICTS).map(Documents::conflict).toList());
+        }
+        return document;
+    }
+
+    private static Map<String, @Nullable Object> conflict(PolicyConflict conflict) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("applied", conflict.applied().name());
+        map.put("displaced", conflict.displaced().name());
+        map.put("lost_keys", conflict.lostKeys());
+        map.put("objects", conflict.objects());
+        map.put("message", conflict.message());
+        return map;
+    }
+
+    static Map<String, @Nullable Object> effective(EffectiveSetting setting) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("key", setting.key());
+        map.put("value", setting.value());
+        map.put("source", setting.source().name().toLowerCase(Locale.ROOT));
+        map.put("policy", setting.policy());
+        return map;
+    }
+
     /** A queue's policies, their keys that are in effect, and the keys and arguments that are not. */
     static void policies(Map<String, @Nullable Object> document, QueueRecord queue) {
         EffectivePolicy policy = queue.policy();
@@ -110,6 +141,7 @@ public final class Documents {
                 policy.operatorPolicy() == null ? null : policy.operatorPolicy().name());
         document.put("effective_policy_definition", effective);
         ignored(document, ignored);
+        conflicts(document, PolicyConflict.of(queue));
     }
 
     public static Map<String, @Nullable Object> user(User user) {

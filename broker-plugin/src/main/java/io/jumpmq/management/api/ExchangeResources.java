@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.PolicyConflict;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.OperatorChannel;
@@ -103,6 +104,7 @@ final class ExchangeResources {
                         ? null
                         : exchange.policy().policy().name());
         Documents.ignored(map, IgnoredSettings.of(exchange));
+        Documents.conflicts(map, PolicyConflict.of(exchange));
         QueueRecord holding = exchange.holdingQueue();
         if (holding != null) {
             map.put("holding_queue", holding.name());

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.BrokerListener;
 import io.jumpmq.broker.catalog.Catalog;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Warns once of each setting that has no effect: an argument once for its object, and a policy key once for its
- * policy. Automatic acknowledgement on an elastic queue counts too, because it defeats the order of keys. Any thread.
+ * policy. A displaced policy is reported once for each pair. Automatic acknowledgement on an elastic queue counts too, because it defeats the order of keys. Any thread.
  */
 public final class IgnoredSettingsLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -52,6 +53,7 @@ public final class IgnoredSettingsLog implements BrokerListener {
     @Override
     public void queueDeclared(QueueRecord queue) {
         report(queue.vhost(), queue, IgnoredSettings.of(queue));
+        reportConflicts(queue.vhost(), PolicyConflict.of(queue));
     }
 
     @Override
@@ -91,12 +93,21 @@ public final class IgnoredSettingsLog implements BrokerListener {
         for (Policy policy : vhost.policies()) {
             report(vhost.name(), "vhost '" + vhost.name() + "'", IgnoredSettings.of(policy));
         }
+        reportConflicts(vhost.name(), PolicyConflict.in(vhost));
         vhost.exchanges().forEach(this::check);
         vhost.ordinaryQueues().forEach(this::queueDeclared);
     }
 
     private void check(ExchangeRecord exchange) {
         report(exchange.vhost(), exchange, IgnoredSettings.of(exchange));
+        reportConflicts(exchange.vhost(), PolicyConflict.of(exchange));
+    }
+
+    private void reportConflicts(String vhost, List<PolicyConflict> conflicts) {
+        for (PolicyConflict conflict : conflicts) {
+            String identity = vhost + ": " + conflict.applied() + " displaces " + conflict.displaced();
+            warn(identity, "displaced policy", "vhost '" + vhost + "': " + conflict.message());
+        }
     }
 
     private void report(String vhost, Object subject, List<IgnoredSetting> ignored) {

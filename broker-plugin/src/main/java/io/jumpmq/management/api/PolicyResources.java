@@ -1,5 +1,7 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.PolicyConflict;
+import java.util.HashMap;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSettings;
@@ -24,7 +26,7 @@ public final class PolicyResources {
     /** With {@code ha-mode: nodes} a list of node names. A policy holds it as one text, which every release can store and replicate. */
     private static final String MIRRORS = "ha-params";
 
-    private record InVhost(String vhost, Policy policy) {}
+    private record InVhost(String vhost, Policy policy, List<PolicyConflict> conflicts) {}
 
     void addTo(Routes routes) {
         addTo(routes, "/policies", false);
@@ -36,7 +38,9 @@ public final class PolicyResources {
                 .get(path + "/{vhost}", call -> list(call, List.of(call.visibleVhost()), operator))
                 .get(path + "/{vhost}/{name}", call -> {
                     Policy policy = one(call, operator);
-                    return Listing.of(call, document(call.at("vhost"), policy));
+                    List<PolicyConflict> conflicts =
+                            conflicts(call.visibleVhost(), operator).getOrDefault(policy.name(), List.of());
+                    return Listing.of(call, document(new InVhost(call.at("vhost"), policy, conflicts)));
                 })
                 .put(path + "/{vhost}/{name}", call -> require(call, operator), call -> put(call, operator))
                 .delete(path + "/{vhost}/{name}", call -> {
@@ -58,16 +62,30 @@ public final class PolicyResources {
     private static Answer list(Call call, List<VirtualHost> vhosts, boolean operator) {
         List<InVhost> all = new ArrayList<>();
         for (VirtualHost vhost : vhosts) {
+            Map<String, List<PolicyConflict>> conflicts = conflicts(vhost, operator);
             vhost.policies().stream()
                     .filter(policy -> policy.operator() == operator)
-                    .forEach(policy -> all.add(new InVhost(vhost.name(), policy)));
+                    .forEach(policy -> all.add(new InVhost(vhost.name(), policy, conflicts.getOrDefault(policy.name(), List.of()))));
         }
         return Listing.of(
                 call,
                 all,
                 Comparator.comparing(InVhost::vhost).thenComparing(one -> one.policy.name()),
                 one -> one.policy.name(),
-                one -> document(one.vhost, one.policy));
+                PolicyResources::document);
+    }
+
+    /** By policy name: the conflicts in which it displaces another policy, or is displaced. */
+    private static Map<String, List<PolicyConflict>> conflicts(VirtualHost vhost, boolean operator) {
+        Map<String, List<PolicyConflict>> byName = new HashMap<>();
+        for (PolicyConflict conflict : PolicyConflict.in(vhost)) {
+            if (conflict.applied().operator() == operator) {
+                for (Policy policy : List.of(conflict.applied(), conflict.displaced())) {
+                    byName.computeIfAbsent(policy.name(), name -> new ArrayList<>()).add(conflict);
+                }
+            }
+        }
+        return byName;
     }
 
     private static Policy one(Call call, boolean operator) {
@@ -141,7 +159,8 @@ public final class PolicyResources {
         throw HttpError.badRequest("Validation failed\n\n" + key + " cannot be " + value + "\n");
     }
 
-    private static Map<String, @Nullable Object> document(String vhost, Policy policy) {
-        return Documents.ignored(Documents.policy(vhost, policy), IgnoredSettings.of(policy));
+    private static Map<String, @Nullable Object> document(InVhost one) {
+        Map<String, @Nullable Object> document = Documents.policy(one.vhost, one.policy);
+        return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);
     }
 }

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.EffectiveSetting;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -139,6 +140,11 @@ final class QueueDocuments {
         map.put("type", queue.settings().quorum() ? "quorum" : "classic");
         if (queue.isElastic()) {
             map.put("elastic", true);
+            map.put(
+                    "effective_settings",
+                    EffectiveSetting.of(queue, node.broker().queues().defaultDeliveryLimit()).stream()
+                            .map(Documents::effective)
+                            .toList());
         }
         replicas(health, queue).addTo(map);
         map.put("state", stat == null ? "down" : figures.stopped() ? "stopped" : "running");

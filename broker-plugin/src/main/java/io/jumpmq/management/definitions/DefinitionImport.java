@@ -2,6 +2,10 @@ package io.jumpmq.management.definitions;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.PolicyConflict;
+import io.jumpmq.broker.catalog.Policy;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
@@ -68,6 +72,9 @@ final class DefinitionImport {
     /** The policies of the file that order rings. */
     private final List<Command.SetPolicy> ordering = new ArrayList<>();
 
+    /** The elements of the file's policies, by virtual host. */
+    private final Map<String, Map<Policy, Element>> policies = new LinkedHashMap<>();
+
     private boolean isJumpMqExport;
 
     /**
@@ -98,8 +105,20 @@ final class DefinitionImport {
         }
         document.node().properties().forEach(section -> skipIfUnknown(section.getKey(), section.getValue()));
         commands.carryOut(node.broker().commands(), user);
+        policies.forEach(this::warnOfConflicts);
         report.log();
         return report;
+    }
+
+    /** Only the catalog knows what the policies match, so this follows the commands. */
+    private void warnOfConflicts(String name, Map<Policy, Element> elements) {
+        VirtualHost vhost = node.broker().catalog().vhost(name);
+        for (PolicyConflict conflict : vhost == null ? List.<PolicyConflict>of() : PolicyConflict.in(vhost)) {
+            Element element = elements.getOrDefault(conflict.displaced(), elements.get(conflict.applied()));
+            if (element != null) {
+                element.warn(conflict.message());
+            }
+        }
     }
 
     /** Texts and numbers at the top level, such as versions, define nothing; nor does an empty section. */
@@ -322,6 +341,7 @@ final class DefinitionImport {
         Command.SetPolicy command =
                 PolicyResources.command(element.vhost(), element.fields.requiredText("name"), policy, operator);
         element.add(command);
+        policies.computeIfAbsent(command.vhost(), vhost -> new HashMap<>()).put(command.policy(), element);
         if (Boolean.TRUE.equals(command.policy().definition().get("ordered"))) {
             ordering.add(command);
         }

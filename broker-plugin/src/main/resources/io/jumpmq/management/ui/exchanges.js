@@ -6,7 +6,7 @@ import { drawLines, growth, spanChoice } from "./charts.js";
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { count, rate } from "./format.js";
-import { ignoredNotes } from "./ignored.js";
+import { conflictNotes, ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
 import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
@@ -152,7 +152,7 @@ export function exchangePage(view) {
     view.live(async () => {
         const exchange = await view.get(["exchanges", vhost, name], span.query());
         const weights = hasRing(exchange);
-        patch(warnings, ignoredNotes(exchange));
+        patch(warnings, ignoredNotes(exchange), conflictNotes(exchange));
         patch(links, weights && h("a", { class: "button", href: href("rings", vhost, name) }, "View ring"));
         patch(
             what,

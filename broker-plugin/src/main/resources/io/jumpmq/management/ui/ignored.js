@@ -1,4 +1,4 @@
-// Notes on settings that have no effect.
+// Notes on settings and policies that have no effect.
 
 import { warning } from "./parts.js";
 
@@ -8,6 +8,14 @@ export function ignoredNotes(object) {
         const setting = policy === null ? `The argument ${key}` : `The key ${key} of policy ${policy}`;
         return warning(setting, `${setting} has no effect:`, `${reason}.`);
     });
+}
+
+/** The text for an element of `policy_conflicts`. */
+export const conflictText = ({ message }) => `${message[0].toUpperCase()}${message.slice(1)}.`;
+
+/** One warning for each pair of policies of which one displaces the other, for a queue, an exchange or a policy. */
+export function conflictNotes(object) {
+    return (object.policy_conflicts ?? []).map(conflict => warning(conflict.message, "Policies overlap.", conflictText(conflict)));
 }
 
 /** The warning for an elastic queue whose consumers do not acknowledge. */

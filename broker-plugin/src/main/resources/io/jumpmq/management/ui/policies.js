@@ -3,7 +3,7 @@
 import { argumentsEditor } from "./arguments.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
-import { ignoredNotes } from "./ignored.js";
+import { conflictNotes, conflictText, ignoredNotes } from "./ignored.js";
 import { LIMITS, POLICY } from "./keys.js";
 import { attempt, card, choice, confirmByName, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
@@ -63,7 +63,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
         { title: "Pattern", cell: p => h("code", null, p.pattern) },
         { title: "Applies to", minor: true, cell: p => p["apply-to"] },
         { title: "Priority", numeric: true, minor: true, cell: p => count(p.priority) },
-        { title: "Definition", cell: p => [jsonText(p.definition), ignoredNotes(p)] },
+        { title: "Definition", cell: p => [jsonText(p.definition), ignoredNotes(p), conflictNotes(p)] },
         mayChange && {
             title: "Actions",
             cell: p =>
@@ -95,7 +95,7 @@ function policyForm(view, resource, known, appliesTo) {
             field("Name", name, "An existing policy with this name is replaced."),
             field("Pattern", pattern, "A regular expression that matches queue or exchange names."),
             field("Applies to", applyTo),
-            field("Priority", priority, "If several policies match, the highest priority wins."),
+            field("Priority", priority, "If several policies match, only the one with the highest priority applies."),
             definition.element,
         ],
         submit: async () => {
@@ -108,6 +108,10 @@ function policyForm(view, resource, known, appliesTo) {
                 },
             });
             notice(`Policy ${name.value} saved.`);
+            const { policy_conflicts: conflicts } = await view.get([resource, vhost.value, name.value]);
+            if (conflicts) {
+                notice(conflictText(conflicts[0]), "problem");
+            }
             await view.refresh();
         },
     });

@@ -6,9 +6,10 @@ import { drawLines, growth, levels, spanChoice } from "./charts.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
 import { h, newId, patch } from "./dom.js";
+import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, duration, rate } from "./format.js";
-import { autoAckNote, ignoredNotes } from "./ignored.js";
+import { autoAckNote, conflictNotes, ignoredNotes } from "./ignored.js";
 import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
@@ -63,6 +64,7 @@ function banners(queue) {
         replicaBanners(queue),
         waitNotes(queue),
         ignoredNotes(queue),
+        conflictNotes(queue),
         autoAckNote(queue),
     ];
 }
@@ -162,6 +164,7 @@ export function queuePage(view) {
     const warnings = h("div", { class: "banners" });
     const what = h("div");
     const replicas = h("div");
+    const settings = h("div");
     const members = new ElasticMembers(view, vhost, name);
     const stuck = new StuckKeys(view, vhost, name);
     const depths = h("div", { class: "plot" });
@@ -177,6 +180,7 @@ export function queuePage(view) {
         card("Queue", what),
         members.element,
         replicas,
+        settings,
         h("div", { class: "card" }, span.element, h("div", { class: "columns" }, depths, rates)),
         card("Consumers", consumers),
         card("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
@@ -197,6 +201,7 @@ export function queuePage(view) {
         queue.stuck_keys = await stuck.update(known);
         patch(warnings, banners(queue));
         patch(replicas, replicasCard(queue));
+        patch(settings, settingsCard(queue));
         patch(
             what,
             facts([
@@ -204,7 +209,7 @@ export function queuePage(view) {
                 ["State", state(queue)],
                 ["Features", features(queue)],
                 ["Arguments", jsonText(queue.arguments)],
-                ["Type", queue.type],
+                ["Type", queue.arguments["x-queue-type"] === "elastic" ? "elastic, stored as a quorum queue" : queue.type],
                 ["Policy", queue.policy ? h("a", { href: href("policies") }, queue.policy) : "–"],
                 ["Operator policy", queue.operator_policy ? h("a", { href: href("policies") }, queue.operator_policy) : "–"],
                 ["Effective policy", jsonText(queue.effective_policy_definition)],

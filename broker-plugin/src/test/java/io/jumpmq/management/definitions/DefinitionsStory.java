@@ -75,6 +75,8 @@ final class DefinitionsStory extends Story {
     private static final List<String> QUEUE_ARGUMENTS = List.of(
             "'x-queue-type':'quorum'",
             "'x-queue-type':'classic'",
+            "'x-queue-type':'elastic'",
+            "'x-queue-type':'elastic','x-elastic-buckets':'64'",
             "'x-elastic':true",
             "'x-elastic':'true','x-hash-header':'tenant'",
             "'x-max-priority':5",
@@ -246,7 +248,7 @@ final class DefinitionsStory extends Story {
                         "vhost",
                         "vhosts/" + vhost,
                         "{'description':'d','tags':['a,b'],'default_queue_type':'"
-                                + any("classic", "quorum", "undefined") + "'}");
+                                + any("classic", "quorum", "elastic", "undefined") + "'}");
             case 2 -> post(api, "protection", "vhosts/" + vhost + "/deletion/protection", "{}");
             case 3 -> put(api, "vhost limit", "vhost-limits/" + vhost + "/max-connections", "{'value':9}");
             default ->

@@ -1,0 +1,145 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.settings.RetrySettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A setting of an elastic queue that is in effect, and where its value comes from.
+ *
+ * @param key the policy key, or the argument without {@code x-}
+ * @param value a text or a number; null means none, such as no limit
+ * @param policy the name of the policy, if that is the source
+ */
+public record EffectiveSetting(String key, @Nullable Object value, Source source, @Nullable String policy) {
+    public enum Source {
+        DEFAULT,
+        ARGUMENT,
+        POLICY,
+        OPERATOR_POLICY
+    }
+
+    /**
+     * The settings of an elastic queue; none for another queue. Those that depend on a feature that is off are left
+     * out. Any thread.
+     *
+     * @param defaultDeliveryLimit the server's, for quorum queues
+     */
+    public static List<EffectiveSetting> of(QueueRecord queue, int defaultDeliveryLimit) {
+        QueueSettings settings = queue.settings();
+        ElasticSettings elastic = settings.elastic();
+        if (elastic == null) {
+            return List.of();
+        }
+        Listing listing = new Listing(queue);
+        listing.addBuckets(elastic);
+        listing.addRetries(settings.retry());
+        listing.addGivingUp(settings, settings.quorum() ? defaultDeliveryLimit : Integer.MAX_VALUE);
+        listing.addDeduplication(settings);
+        return listing.all;
+    }
+
+    private static final class Listing {
+        final List<EffectiveSetting> all = new ArrayList<>();
+        private final QueueRecord queue;
+
+        Listing(QueueRecord queue) {
+            this.queue = queue;
+        }
+
+        void addBuckets(ElasticSettings elastic) {
+            if (elastic.hashProperty() == null) {
+                add("hash-header", elastic.hashHeader());
+            } else {
+                add("hash-property", elastic.hashProperty());
+            }
+            add("elastic-buckets", elastic.buckets());
+            add(QueueOption.BALANCE.key(), elastic.balance().text());
+            add(ElasticArguments.BUCKET_PREFETCH, elastic.bucketPrefetch());
+            add(ElasticArguments.MEMBER_GRACE, elastic.graceMillis());
+            add(ElasticArguments.MEMBER_TTL, elastic.ttlMillis());
+        }
+
+        void addRetries(RetrySettings retry) {
+            add(QueueOption.RETRY_TYPE.key(), word(retry.type()));
+            if (retry.type() != RetrySettings.Type.DISABLED) {
+                add(QueueOption.RETRY_MIN.key(), retry.minMillis());
+            }
+            if (retry.isEnabled()) {
+                add(QueueOption.RETRY_MAX.key(), retry.maxMillis());
+                add(QueueOption.RETRY_MULTIPLIER.key(), retry.multiplier() == RetrySettings.LINEAR ? null : retry.multiplier());
+            }
+        }
+
+        void addGivingUp(QueueSettings settings, int defaultLimit) {
+            int limit = settings.deliveryLimit().orElse(defaultLimit);
+            add(Policy.DELIVERY_LIMIT, limit == Integer.MAX_VALUE ? null : limit);
+            if (limit < Integer.MAX_VALUE) {
+                add(QueueOption.ON_DELIVERY_LIMIT.key(), settings.retry().pausesAtLimit() ? "pause" : "dead-letter");
+            }
+            add("dead-letter-exchange", settings.deadLetterExchange());
+            if (settings.deadLetterExchange() != null) {
+                String key = "dead-letter-strategy";
+                String strategy = settings.deadLettersAtLeastOnce() ? "at-least-once" : "at-most-once";
+                // Any overflow but reject-publish rules out at-least-once, and is then the cause.
+                boolean isRuledOut = settings.overflow() != QueueSettings.Overflow.REJECT_PUBLISH;
+                EffectiveSetting cause = isRuledOut ? traced("overflow", word(settings.overflow())) : traced(key, strategy);
+                all.add(new EffectiveSetting(key, strategy, cause.source, cause.policy));
+            }
+            add("overflow", word(settings.overflow()));
+        }
+
+        void addDeduplication(QueueSettings settings) {
+            boolean isOn = settings.deduplication().isEnabled();
+            add(QueueOption.DEDUPLICATION_WINDOW.key(), isOn ? settings.deduplication().windowMillis() : null);
+            if (isOn) {
+                add(QueueOption.DEDUPLICATION_HEADER.key(), settings.deduplication().ids().header());
+            }
+        }
+
+        private void add(String key, @Nullable Object value) {
+            all.add(traced(key, value));
+        }
+
+        /** Finds who gave this value. If nobody did, it stands for another one, as no limit does for -1. */
+        private EffectiveSetting traced(String key, @Nullable Object value) {
+            EffectivePolicy effective = queue.policy();
+            List<EffectiveSetting> given = Stream.of(
+                            fromPolicy(key, effective.operatorPolicy()),
+                            fromPolicy(key, effective.policy()),
+                            fromArgument(key))
+                    .flatMap(List::stream)
+                    .toList();
+            return given.stream()
+                    .filter(one -> String.valueOf(one.value).equals(String.valueOf(value)))
+                    .findFirst()
+                    .or(() -> given.stream().findFirst())
+                    .map(one -> new EffectiveSetting(key, value, one.source, one.policy))
+                    .orElse(new EffectiveSetting(key, value, Source.DEFAULT, null));
+        }
+
+        private static List<EffectiveSetting> fromPolicy(String key, @Nullable Policy policy) {
+            if (policy == null || !policy.definition().containsKey(key)) {
+                return List.of();
+            }
+            Source source = policy.operator() ? Source.OPERATOR_POLICY : Source.POLICY;
+            return List.of(new EffectiveSetting(key, policy.definition().get(key), source, policy.name()));
+        }
+
+        private List<EffectiveSetting> fromArgument(String key) {
+            QueueOption option = QueueOption.of(key);
+            Object given = queue.arguments().get("x-" + key);
+            Object value = option == null ? given : option.parse(given);
+            return value == null ? List.of() : List.of(new EffectiveSetting(key, value, Source.ARGUMENT, null));
+        }
+
+        private static String word(Enum<?> constant) {
+            return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+}
