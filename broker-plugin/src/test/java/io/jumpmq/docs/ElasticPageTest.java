@@ -1,5 +1,6 @@
 package io.jumpmq.docs;
 
+import static com.rabbitmq.client.MessageProperties.PERSISTENT_BASIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.CancelCallback;
@@ -13,6 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -22,9 +26,15 @@ class ElasticPageTest {
     private static final String PAGE = "docs/elastic-queues.md";
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
 
+    private static void declare(Channel channel) throws Exception {
+        channel.queueDeclare("orders", true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.exchangeDeclare("orders", "fanout", true);
+        channel.queueBind("orders", "orders", "");
+    }
+
     private static void consume(Channel channel, String id, DeliverCallback onDelivery, CancelCallback onCancel)
             throws Exception {
-        channel.queueDeclare("orders", true, false, false, Map.of("x-elastic", true, "x-hash-header", "customer"));
+        declare(channel);
         channel.basicConsume("orders", false, Map.of("x-member-id", id), onDelivery, onCancel);
     }
 
@@ -37,6 +47,32 @@ class ElasticPageTest {
         assertThat(Path.of("src/test/java/io/jumpmq/docs/ElasticPageTest.java"))
                 .content()
                 .contains(shown);
+    }
+
+    @Test
+    void theExamplesKeyIsTheCustomer() throws Exception {
+        try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection connection = factory.newConnection()) {
+                Channel channel = connection.createChannel();
+                declare(channel);
+                publish(channel, new byte[] {1});
+                publish(channel, new byte[] {2});
+                channel.basicPublish("orders", "customer-7", PERSISTENT_BASIC, new byte[] {3});
+                BlockingQueue<byte[]> bodies = new LinkedBlockingQueue<>();
+                consume(channel, "worker", (tag, delivery) -> bodies.add(delivery.getBody()), tag -> {});
+
+                assertThat(bodies.poll(30, TimeUnit.SECONDS)).containsExactly(1);
+                assertThat(bodies.poll(30, TimeUnit.SECONDS))
+                        .as("another customer passes the one whose message is unacknowledged")
+                        .containsExactly(3);
+            }
+        }
+    }
+
+    private static void publish(Channel channel, byte[] body) throws Exception {
+        channel.basicPublish("orders", "customer-42", PERSISTENT_BASIC, body);
     }
 
     @Test

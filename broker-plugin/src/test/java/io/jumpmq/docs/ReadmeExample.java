@@ -21,7 +21,8 @@ final class ReadmeExample {
 
     static void declareElastic(Channel channel) throws Exception {
         // README
-        channel.queueDeclare("jobs", true, false, false, Map.of("x-elastic", true, "x-hash-header", "customer"));
+        channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic"));
+        channel.queueBind("jobs", "amq.topic", "jobs.#");
         // End.
     }
 

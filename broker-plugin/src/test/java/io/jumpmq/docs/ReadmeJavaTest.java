@@ -34,7 +34,7 @@ class ReadmeJavaTest {
         assertThat(blocks).isEqualTo(3);
         assertThat(readme.stream().filter(line -> line.startsWith("channel.") || line.startsWith("try (")))
                 .as("lines of Java")
-                .hasSize(6);
+                .hasSize(7);
     }
 
     @Test

@@ -50,13 +50,18 @@ class ElasticTypeApiTest {
     }
 
     private List<String> settings() {
-        return api.get("queues/%2F/" + name).json().path("effective_settings").valueStream()
-                .map(one -> one.path("key").asText() + "=" + one.path("value").asText() + " " + one.path("source").asText())
+        return api.get("queues/%2F/" + name)
+                .json()
+                .path("effective_settings")
+                .valueStream()
+                .map(one -> one.path("key").asText() + "=" + one.path("value").asText() + " "
+                        + one.path("source").asText())
                 .toList();
     }
 
     private static String ctl(String words) {
-        CommandLineRun run = CommandLineRun.of(("ctl " + words + " --uri http://127.0.0.1:" + broker.managementPort()).split(" "));
+        CommandLineRun run =
+                CommandLineRun.of(("ctl " + words + " --uri http://127.0.0.1:" + broker.managementPort()).split(" "));
         assertThat(run.code()).as(run.err()).isZero();
         return run.out();
     }
@@ -66,7 +71,9 @@ class ElasticTypeApiTest {
         Channel channel = connection.createChannel();
         String dead = channel.queueDeclare().getQueue();
         channel.queueDeclare(name, true, false, false, Map.of("x-queue-type", "elastic"));
-        setPolicy("policies", "'delayed-retry-max': 1, 'dead-letter-exchange': '', 'dead-letter-routing-key': '" + dead + "'");
+        setPolicy(
+                "policies",
+                "'delayed-retry-max': 1, 'dead-letter-exchange': '', 'dead-letter-routing-key': '" + dead + "'");
         channel.basicPublish("", name, null, new byte[] {1});
         channel.basicPublish("", name, null, new byte[0]);
         AtomicInteger failures = new AtomicInteger();
@@ -74,14 +81,18 @@ class ElasticTypeApiTest {
         CompletableFuture<byte[]> deadLetter = new CompletableFuture<>();
 
         channel.basicConsume(dead, true, (tag, delivery) -> deadLetter.complete(delivery.getBody()), tag -> {});
-        channel.basicConsume(name, false, (tag, delivery) -> {
-            if (delivery.getBody().length == 0) {
-                failuresBeforeNext.complete(failures.get());
-            } else {
-                failures.incrementAndGet();
-                channel.basicNack(delivery.getEnvelope().getDeliveryTag(), true, true);
-            }
-        }, tag -> {});
+        channel.basicConsume(
+                name,
+                false,
+                (tag, delivery) -> {
+                    if (delivery.getBody().length == 0) {
+                        failuresBeforeNext.complete(failures.get());
+                    } else {
+                        failures.incrementAndGet();
+                        channel.basicNack(delivery.getEnvelope().getDeliveryTag(), true, true);
+                    }
+                },
+                tag -> {});
 
         assertThat(failuresBeforeNext.get(30, TimeUnit.SECONDS)).isEqualTo(20);
         assertThat(deadLetter.get(30, TimeUnit.SECONDS)).containsExactly(1);
@@ -92,8 +103,10 @@ class ElasticTypeApiTest {
         Channel channel = connection.createChannel();
         channel.queueDeclare(name, true, false, false, Map.of("x-queue-type", "elastic"));
         channel.confirmSelect();
-        AMQP.BasicProperties withId = new AMQP.BasicProperties.Builder().messageId("a").build();
-        AMQP.BasicProperties withHeader = withId.builder().headers(Map.of("x-deduplication-header", "b")).build();
+        AMQP.BasicProperties withId =
+                new AMQP.BasicProperties.Builder().messageId("a").build();
+        AMQP.BasicProperties withHeader =
+                withId.builder().headers(Map.of("x-deduplication-header", "b")).build();
         for (AMQP.BasicProperties properties : List.of(withId, withId, withHeader, withHeader)) {
             channel.basicPublish("", name, properties, new byte[0]);
         }
@@ -103,7 +116,9 @@ class ElasticTypeApiTest {
 
     @Test
     void eachSettingNamesItsSource() {
-        put("queues/%2F/" + name, "{'durable': true, 'arguments': {'x-queue-type': 'elastic', 'x-delayed-retry-min': '500'}}");
+        put(
+                "queues/%2F/" + name,
+                "{'durable': true, 'arguments': {'x-queue-type': 'elastic', 'x-delayed-retry-min': '500'}}");
         assertThat(settings())
                 .contains("balance=auto default", "delayed-retry-min=500 argument", "delivery-limit=null default");
 
@@ -137,6 +152,7 @@ class ElasticTypeApiTest {
             assertThat(document.path("type").asText()).isEqualTo("quorum");
             assertThat(document.path("elastic").asBoolean()).isTrue();
         }
-        assertThat(api.get("queues/" + name + "/transient").json().has("elastic")).isFalse();
+        assertThat(api.get("queues/" + name + "/transient").json().has("elastic"))
+                .isFalse();
     }
 }

@@ -43,7 +43,8 @@ class PolicyConflictsTest {
     /** Returns what the command wrote to standard error. */
     private String ctl(String... words) {
         Stream<String> first = Stream.of("ctl", "-q", "--uri", "http://127.0.0.1:" + broker.managementPort());
-        CommandLineRun run = CommandLineRun.of(Stream.concat(first, Stream.of(words)).toArray(String[]::new));
+        CommandLineRun run =
+                CommandLineRun.of(Stream.concat(first, Stream.of(words)).toArray(String[]::new));
         assertThat(run.code()).as(run.err()).isZero();
         return run.err();
     }
@@ -131,7 +132,11 @@ class PolicyConflictsTest {
                  "queues": [{"vhost": "/", "name": "orders"}]}""";
         CommandLineRun run = CommandLineRun.withInput(
                 definitions.getBytes(UTF_8),
-                "ctl", "import_definitions", "-", "--uri", "http://127.0.0.1:" + broker.managementPort());
+                "ctl",
+                "import_definitions",
+                "-",
+                "--uri",
+                "http://127.0.0.1:" + broker.managementPort());
         assertThat(run.err()).contains("'new' displaces 'old' on queue 'orders'");
     }
 }

@@ -1,8 +1,8 @@
 package io.jumpmq.broker.catalog;
 
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * @param displaced the other policies that match it
  */
 public record EffectivePolicy(
-        @Nullable Policy policy, @Nullable Policy operatorPolicy, Map<String, Object> definition, List<Policy> displaced) {
+        @Nullable Policy policy,
+        @Nullable Policy operatorPolicy,
+        Map<String, Object> definition,
+        List<Policy> displaced) {
     public static final EffectivePolicy NONE = new EffectivePolicy(null, null, Map.of(), List.of());
 
     /** Of the policies that fit, the one of the highest priority; of several such, the one whose name comes first. */
@@ -87,8 +90,7 @@ public record EffectivePolicy(
         return a < lowest || b < lowest || isFloor ? Math.max(a, b) : Math.min(a, b);
     }
 
-    @Nullable
-    Long number(String key) {
+    @Nullable Long number(String key) {
         return (Long) read(key);
     }
 

@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param value a text or a number; null means none, such as no limit
  * @param policy the name of the policy, if that is the source
  */
-public record EffectiveSetting(String key, @Nullable Object value, Source source, @Nullable String policy) {
+public record EffectiveSetting(
+        String key,
+        @Nullable Object value,
+        Source source,
+        @Nullable String policy) {
     public enum Source {
         DEFAULT,
         ARGUMENT,
@@ -72,7 +76,9 @@ public record EffectiveSetting(String key, @Nullable Object value, Source source
             }
             if (retry.isEnabled()) {
                 add(QueueOption.RETRY_MAX.key(), retry.maxMillis());
-                add(QueueOption.RETRY_MULTIPLIER.key(), retry.multiplier() == RetrySettings.LINEAR ? null : retry.multiplier());
+                add(
+                        QueueOption.RETRY_MULTIPLIER.key(),
+                        retry.multiplier() == RetrySettings.LINEAR ? null : retry.multiplier());
             }
         }
 
@@ -88,7 +94,8 @@ public record EffectiveSetting(String key, @Nullable Object value, Source source
                 String strategy = settings.deadLettersAtLeastOnce() ? "at-least-once" : "at-most-once";
                 // Any overflow but reject-publish rules out at-least-once, and is then the cause.
                 boolean isRuledOut = settings.overflow() != QueueSettings.Overflow.REJECT_PUBLISH;
-                EffectiveSetting cause = isRuledOut ? traced("overflow", word(settings.overflow())) : traced(key, strategy);
+                EffectiveSetting cause =
+                        isRuledOut ? traced("overflow", word(settings.overflow())) : traced(key, strategy);
                 all.add(new EffectiveSetting(key, strategy, cause.source, cause.policy));
             }
             add("overflow", word(settings.overflow()));
@@ -96,9 +103,13 @@ public record EffectiveSetting(String key, @Nullable Object value, Source source
 
         void addDeduplication(QueueSettings settings) {
             boolean isOn = settings.deduplication().isEnabled();
-            add(QueueOption.DEDUPLICATION_WINDOW.key(), isOn ? settings.deduplication().windowMillis() : null);
+            add(
+                    QueueOption.DEDUPLICATION_WINDOW.key(),
+                    isOn ? settings.deduplication().windowMillis() : null);
             if (isOn) {
-                add(QueueOption.DEDUPLICATION_HEADER.key(), settings.deduplication().ids().header());
+                add(
+                        QueueOption.DEDUPLICATION_HEADER.key(),
+                        settings.deduplication().ids().header());
             }
         }
 

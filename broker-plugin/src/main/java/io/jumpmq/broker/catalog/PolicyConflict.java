@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
  * @param objects the number of queues and exchanges that both match; 0 if they only have the same pattern so far
  * @param example one of these objects, such as {@code queue 'orders'}; null if there is none
  */
-public record PolicyConflict(Policy applied, Policy displaced, int objects, @Nullable String example) {
+public record PolicyConflict(
+        Policy applied,
+        Policy displaced,
+        int objects,
+        @Nullable String example) {
     private static final List<Target> KINDS = List.of(Target.CLASSIC_QUEUES, Target.QUORUM_QUEUES, Target.EXCHANGES);
 
     private record Pair(boolean operator, String applied, String displaced) {}
@@ -54,7 +58,8 @@ public record PolicyConflict(Policy applied, Policy displaced, int objects, @Nul
         for (Policy displaced : effective.displaced()) {
             if (hasEffect(displaced, kind)) {
                 Policy applied = displaced.operator() ? effective.operatorPolicy() : effective.policy();
-                conflicts.add(new PolicyConflict(Objects.requireNonNull(applied), displaced, 1, noun + " '" + name + "'"));
+                conflicts.add(
+                        new PolicyConflict(Objects.requireNonNull(applied), displaced, 1, noun + " '" + name + "'"));
             }
         }
         return conflicts;

@@ -48,7 +48,9 @@ final class PolicyVerbs {
         ctl.console().flush();
         try {
             for (JsonNode conflict : ctl.client().get(path).path("policy_conflicts")) {
-                ctl.console().err().println("Warning: " + conflict.path("message").asText());
+                ctl.console()
+                        .err()
+                        .println("Warning: " + conflict.path("message").asText());
             }
         } catch (ManagementException e) { // The policy is set, so the command has succeeded.
             ctl.console().err().println("Warning: cannot check for conflicts with other policies: " + e.getMessage());

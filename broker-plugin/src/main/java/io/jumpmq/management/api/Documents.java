@@ -1,13 +1,13 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.PolicyConflict;
-import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.EffectivePolicy;
+import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.plugin.Destination;
@@ -100,9 +100,15 @@ public final class Documents {
     }
 
     /** Adds the field {@code policy_conflicts} if there are any, and returns the document. */
-    static Map<String, @Nullable Object> conflicts(Map<String, @Nullable Object> document, List<PolicyConflict> conflicts) {
+    static Map<String, @Nullable Object> conflicts(
+            Map<String, @Nullable Object> document, List<PolicyConflict> conflicts) {
         if (!conflicts.isEmpty()) {
-            document.put("policy_conflicts", conflicts.stream().limit(MAX_CONFLICTS).map(Documents::conflict).toList());
+            document.put(
+                    "policy_conflicts",
+                    conflicts.stream()
+                            .limit(MAX_CONFLICTS)
+                            .map(Documents::conflict)
+                            .toList());
         }
         return document;
     }

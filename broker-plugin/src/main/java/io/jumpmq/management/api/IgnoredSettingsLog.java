@@ -1,6 +1,5 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.BrokerListener;
 import io.jumpmq.broker.catalog.Catalog;
@@ -9,6 +8,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.value.FieldTable;

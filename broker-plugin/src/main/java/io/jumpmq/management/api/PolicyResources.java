@@ -1,11 +1,10 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.PolicyConflict;
-import java.util.HashMap;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -15,6 +14,7 @@ import io.jumpmq.management.http.Routes;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,8 @@ public final class PolicyResources {
             Map<String, List<PolicyConflict>> conflicts = conflicts(vhost, operator);
             vhost.policies().stream()
                     .filter(policy -> policy.operator() == operator)
-                    .forEach(policy -> all.add(new InVhost(vhost.name(), policy, conflicts.getOrDefault(policy.name(), List.of()))));
+                    .forEach(policy -> all.add(
+                            new InVhost(vhost.name(), policy, conflicts.getOrDefault(policy.name(), List.of()))));
         }
         return Listing.of(
                 call,
@@ -81,7 +82,8 @@ public final class PolicyResources {
         for (PolicyConflict conflict : PolicyConflict.in(vhost)) {
             if (conflict.applied().operator() == operator) {
                 for (Policy policy : List.of(conflict.applied(), conflict.displaced())) {
-                    byName.computeIfAbsent(policy.name(), name -> new ArrayList<>()).add(conflict);
+                    byName.computeIfAbsent(policy.name(), name -> new ArrayList<>())
+                            .add(conflict);
                 }
             }
         }

@@ -1,8 +1,8 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.EffectiveSetting;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
@@ -121,8 +121,7 @@ final class QueueDocuments {
     }
 
     /** The consumers of the queue that a call is about, on whatever nodes they are connected. */
-    @Nullable
-    Object consumers(Call call) {
+    @Nullable Object consumers(Call call) {
         return consumers.apply(call.withoutQuery()).document();
     }
 
