@@ -1,6 +1,6 @@
-"""The pika clients of KeyedWorkIT, which describes their behaviour.
+"""The pika clients of KeyedWorkIT and ElasticTypeIT, which describe their behaviour.
 
-Arguments: publish or consume, the test's folder, the number of keys, and the nodes' ports in order of preference.
+Arguments: the role, the test's folder, the number of keys, and the nodes' ports in order of preference.
 """
 import itertools
 import os
@@ -46,11 +46,12 @@ def publish():
     sys.exit("too many failed connections")
 
 
-def consume():
+def consume(prefetch=None):
     log = os.open(pathlib.Path(FOLDER, "processed"), os.O_WRONLY | os.O_APPEND)
     for channel in itertools.islice(channels(), 10):
         try:
-            channel.basic_qos(prefetch_count=20)
+            if prefetch:
+                channel.basic_qos(prefetch_count=prefetch)
             for method, _properties, body in channel.consume("orders"):
                 fails = int(body.split()[0]) < int(KEYS) // 100 and FAILING.exists()
                 os.write(log, b"pika %s %s\n" % (b"nack" if fails else b"ack", body))
@@ -59,4 +60,4 @@ def consume():
             time.sleep(0.1)
 
 
-{"publish": publish, "consume": consume}[ROLE]()
+{"publish": publish, "consume": lambda: consume(20), "consume-with-defaults": consume}[ROLE]()

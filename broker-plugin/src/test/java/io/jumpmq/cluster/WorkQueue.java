@@ -16,6 +16,10 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         }
         if (random.nextInt(4) == 0) {
             arguments.put("x-single-active-consumer", true);
+        } else if (isQuorum && random.nextInt(3) == 0) {
+            // Its default delays would outlast the story.
+            arguments.putAll(Map.of(
+                    "x-queue-type", "elastic", "x-delivery-limit", DELIVERY_LIMIT, "x-delayed-retry-max", 1_000));
         } else {
             drawElastic(arguments, random);
         }
@@ -58,11 +62,11 @@ record WorkQueue(String name, Map<String, Object> arguments) {
     }
 
     boolean isElastic() {
-        return arguments.containsKey("x-elastic");
+        return !arguments.containsKey("x-single-active-consumer");
     }
 
     boolean deduplicates() {
-        return arguments.containsKey("x-deduplication-window");
+        return arguments.containsKey("x-deduplication-window") || "elastic".equals(arguments.get("x-queue-type"));
     }
 
     /** Whether it ends a ring's wait rather than drop a held message. */
