@@ -95,7 +95,8 @@ class ElasticTypeIT {
         try (Connection connection = nodes.get(1).connect()) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
-            publishing = publisher.scheduleWithFixedDelay(() -> publish(channel), 0, BATCH_MILLIS, TimeUnit.MILLISECONDS);
+            publishing =
+                    publisher.scheduleWithFixedDelay(() -> publish(channel), 0, BATCH_MILLIS, TimeUnit.MILLISECONDS);
             awaitHealthyKeysKeepUp(2_000);
             assertThat(log.processedOf(FAILING_KEY)).isZero();
             assertThat(log.nacks).isPositive();
@@ -112,7 +113,8 @@ class ElasticTypeIT {
         }
 
         NodeProcess.await("all messages are processed", () -> log.check().processed == confirmed.get());
-        assertThat(log.hasLinesOf("spring") && log.hasLinesOf("pika") && log.hasLinesOf("slow")).isTrue();
+        assertThat(log.hasLinesOf("spring") && log.hasLinesOf("pika") && log.hasLinesOf("slow"))
+                .isTrue();
         System.out.printf(
                 "%d messages, %d failed attempts, %d delivered again%n", confirmed.get(), log.nacks, log.duplicates);
     }

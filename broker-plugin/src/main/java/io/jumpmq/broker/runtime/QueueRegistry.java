@@ -62,7 +62,8 @@ public final class QueueRegistry {
                 .toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
         this.rounds = new DrainRounds(context);
-        this.probes = new DrainProbes(context, loops.get(0));
+        // A dormant broker has only the catalog's loop, and no queue that could wait.
+        this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.pauses = new PauseWarnings(context);
         placement.attach(context);
     }
