@@ -135,7 +135,7 @@ class LagTest {
     @Test
     void aQueueWithoutConsumersNeedsOne() {
         publish("k");
-        test.pass(1_000);
+        test.queue.reviewConsumers(test.now);
         assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
         assertThat(verdict().neededConsumers()).isEqualTo(1);
     }
@@ -147,6 +147,7 @@ class LagTest {
         for (int step = 0; step < 100; step++) {
             test.pass(100);
             test.channel.taken().forEach(test::acknowledge);
+            test.queue.reviewConsumers(test.now);
         }
         assertThat(verdict().kind()).isEqualTo(Kind.NEEDS_CONSUMERS);
         assertThat(verdict().neededConsumers()).isEqualTo(3);
@@ -155,6 +156,7 @@ class LagTest {
     @Test
     void anIdleQueueSetsNoTimer() {
         joinWorking("a");
+        joinWorking("b");
         run(2, test::acknowledge);
         test.pass(1_000);
         test.pass(1_000);

@@ -45,6 +45,15 @@ class AutoBalanceTest {
                 .isLessThan(2);
     }
 
+    /** Each of the hottest keys can keep only one thread busy. Moving all other keys away from them would overload the rest. */
+    @Test
+    void keysThatAreTooHotForOneThreadDelayOnlyThemselves() {
+        // The backlog of the hot keys is more than half of the messages in the queue.
+        Scenario pools = EVEN.withThreads(8).withZipf(1.0).withLoad(0.9);
+        assertThat(new Fleet(pools, Balance.AUTO, 20, SEED).runUntil(120).percentile(30, 100, 120))
+                .isLessThan(1);
+    }
+
     @Test
     void unevenLoadMovesNothingWhileAllKeepUp() {
         Fleet fleet = new Fleet(EVEN.withZipf(1.0).withLoad(0.3), Balance.AUTO, 20, SEED).runUntil(60);

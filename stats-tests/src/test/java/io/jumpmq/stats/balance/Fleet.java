@@ -231,11 +231,15 @@ final class Fleet {
         queue.acknowledge(delivery, (long) now);
     }
 
+    double p99(int fromSecond, int toSecond) {
+        return percentile(99, fromSecond, toSecond);
+    }
+
     /**
-     * The 99th percentile, in seconds, of the time from arrival to acknowledgement. It covers the messages that were in
+     * A percentile, in seconds, of the time from arrival to acknowledgement. It covers the messages that were in
      * the queue at some time in the period; one that is still there counts with its age.
      */
-    double p99(int fromSecond, int toSecond) {
+    double percentile(int percent, int fromSecond, int toSecond) {
         double from = 1_000.0 * fromSecond;
         double to = 1_000.0 * toSecond;
         double[] latencies = IntStream.range(0, published)
@@ -243,7 +247,7 @@ final class Fleet {
                 .mapToDouble(position -> Math.min(to, completions[position]) - arrivals[position])
                 .sorted()
                 .toArray();
-        return latencies[latencies.length * 99 / 100] / 1_000;
+        return latencies[latencies.length * percent / 100] / 1_000;
     }
 
     /** The share of the consumers' capacity that they have used so far. */

@@ -144,13 +144,26 @@ final class LagBalancer {
             lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
             if (giver.lag.isStalled) {
                 evacuate(giver, lines);
-            } else if (!takers.isEmpty() && giver.firstLevel > Math.min(1, target + MARGIN)) {
+            } else if (!takers.isEmpty() && giver.firstLevel > Math.min(1, target + MARGIN) && !hasIdleThreads(giver)) {
                 moveHeavyBucket(giver, lines);
                 relieve(giver, lines);
             }
         }
         reclaim();
         return moves;
+    }
+
+    /** Such a thread pool is behind only with keys that are too hot for one thread, and no move helps those. */
+    private boolean hasIdleThreads(Plan plan) {
+        ElasticMember member = plan.lag.member;
+        return member.pace.isConcurrent()
+                && member.inMemory.isEmpty()
+                && member.pagedOut.isEmpty()
+                && takers.stream().map(taker -> taker.lag.member.pace).noneMatch(other -> isSlower(member.pace, other));
+    }
+
+    private static boolean isSlower(Pace one, Pace other) {
+        return one.isKnown() && other.isKnown() && one.latencyMillis() > CLEARLY * other.latencyMillis() + 1;
     }
 
     /** The work per second that a bucket needs for its arrivals, and to clear its backlog soon. */
@@ -211,7 +224,7 @@ final class LagBalancer {
                 return;
             }
             if (!moves.containsKey(line.number)) {
-                Plan taker = takerOf(demand, giver.levelWith(-demand / 2));
+                Plan taker = takerOf(demand, giver);
                 if (taker != null) {
                     move(line, giver, taker);
                 }
@@ -219,12 +232,16 @@ final class LagBalancer {
         }
     }
 
-    /** The taker that has room for a bucket and is left with the lowest level, if that is below a limit. */
-    private @Nullable Plan takerOf(double demand, double limit) {
+    /**
+     * The taker that has room for a bucket and is left with the lowest level, if that is below the giver's. A single bucket
+     * may be behind because of its round trips, which no move cures, so the queue risks no taker's lag for it.
+     */
+    private @Nullable Plan takerOf(double demand, Plan giver) {
+        double limit = giver.levelWith(-demand / 2);
         Plan best = null;
         for (Plan taker : takers) {
             double level = taker.levelWith(demand);
-            if (level <= Math.max(target, taker.firstLevel + PROBE)
+            if (level <= (giver.lag.isWidelyBehind ? Math.max(target, taker.firstLevel + PROBE) : target)
                     && level < (best == null ? limit : best.levelWith(demand))) {
                 best = taker;
             }
@@ -257,12 +274,9 @@ final class LagBalancer {
     /** A member without recent messages is tried with a few buckets. */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         Pace own = home.lag.member.pace;
-        Pace other = owner.lag.member.pace;
-        boolean isSlower =
-                own.isKnown() && other.isKnown() && own.latencyMillis() > CLEARLY * other.latencyMillis() + 1;
         return home.hasKeptUp(CALM_TO_RECLAIM)
                 && own.silentMillis() == 0
-                && !isSlower
+                && !isSlower(own, owner.lag.member.pace)
                 && (home.load + load) / home.weight < RECLAIMED_LOAD * owner.load / owner.weight;
     }
 

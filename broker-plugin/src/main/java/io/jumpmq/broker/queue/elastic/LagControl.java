@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 
 /**
  * Ends the rounds of the {@link LagMeter}, and acts on them. With {@link Balance#AUTO}, the queue's timer ends a round
- * each second while there is work. Otherwise only the verdict needs them, and the periodic review ends them.
+ * each second while there are work and several members. Otherwise only the verdict needs them, and the periodic review ends them.
  */
 public final class LagControl {
     final LagMeter meter;
@@ -27,7 +27,7 @@ public final class LagControl {
 
     /** When {@link #balance} has something to do. */
     long nextDeadline(UnackedMessages unacked) {
-        return members.roster.balance() == Balance.AUTO ? meter.roundEndMillis(unacked) : QueueEntry.NEVER;
+        return mayMove() ? meter.roundEndMillis(unacked) : QueueEntry.NEVER;
     }
 
     /** Moves buckets if a round is due. The members must have been reviewed. */
@@ -46,9 +46,13 @@ public final class LagControl {
 
     /** Updates the verdict, unless the queue's timer does that. To be called every few seconds. */
     public void review(UnackedMessages unacked, long nowMillis) {
-        if (members.roster.balance() != Balance.AUTO && meter.roundEndMillis(unacked) <= nowMillis) {
+        if (!mayMove() && meter.roundEndMillis(unacked) <= nowMillis) {
             endRound(unacked, nowMillis);
         }
+    }
+
+    private boolean mayMove() {
+        return members.roster.balance() == Balance.AUTO && members.present().size() > 1;
     }
 
     private LagMeter.Round endRound(UnackedMessages unacked, long nowMillis) {

@@ -122,9 +122,9 @@ final class LagMeter {
 
         List<MemberLag> all = new ArrayList<>(lags.values());
         double decay = decay(millis, PACE_WINDOW);
-        unowned.millis = age(unowned, nowMillis);
+        unowned.millis = age(unowned.oldestPosition, nowMillis);
         for (MemberLag lag : all) {
-            lag.millis = age(lag, nowMillis);
+            lag.millis = age(lag.oldestPosition, nowMillis);
             long waited = buckets.isFree() ? Math.max(lag.millis, unowned.millis) : lag.millis;
             lag.member.pace.endRound(millis, decay, waited >= millis && lag.isAwaited, lag.isAwaited);
         }
@@ -180,8 +180,8 @@ final class LagMeter {
         return withWork[0];
     }
 
-    private long age(MemberLag lag, long nowMillis) {
-        return lag.oldestLine == null ? 0 : arrivals.ageMillis(lag.oldestPosition, nowMillis);
+    private long age(long position, long nowMillis) {
+        return position == PositionLine.NONE ? 0 : arrivals.ageMillis(position, nowMillis);
     }
 
     private double decay(long millis, int tolerances) {
@@ -220,6 +220,7 @@ final class LagMeter {
         member.isSlow = 1_000 / lag.capacity > SLOW * 1_000 / capacity + CLOCK_MILLIS;
         lag.isStalled = isStalled(lag);
         lag.isBehind = lag.millis > toleranceMillis || lag.isStalled;
+        lag.isWidelyBehind = age(lag.secondPosition, nowMillis) > toleranceMillis;
         if (lag.isStalled) {
             member.pace.stalled(nowMillis);
         }

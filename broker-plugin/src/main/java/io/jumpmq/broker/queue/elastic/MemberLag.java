@@ -22,6 +22,9 @@ final class MemberLag {
 
     boolean isBehind;
 
+    /** Whether more than one of its buckets is behind. */
+    boolean isWidelyBehind;
+
     /** Whether it has acknowledged nothing for a long time, although it had messages. */
     boolean isStalled;
 
@@ -31,8 +34,10 @@ final class MemberLag {
     /** The position and the bucket of its oldest message. */
     long oldestPosition = PositionLine.NONE;
 
-    @Nullable
-    BucketLine oldestLine;
+    @Nullable BucketLine oldestLine;
+
+    /** The position of its oldest message in any other bucket. */
+    long secondPosition = PositionLine.NONE;
 
     MemberLag(ElasticMember member) {
         this.member = member;
@@ -41,8 +46,11 @@ final class MemberLag {
 
     void waitsWith(BucketLine line, long position) {
         if (position < oldestPosition) {
+            secondPosition = line == oldestLine ? secondPosition : oldestPosition;
             oldestPosition = position;
             oldestLine = line;
+        } else if (line != oldestLine) {
+            secondPosition = Math.min(secondPosition, position);
         }
     }
 }

@@ -11,6 +11,9 @@ final class Pace {
     /** With less recent work than this, the pace is unknown. */
     private static final double MIN_WORK = 0.5;
 
+    /** A member works on several messages at once if it acknowledges this share of them out of order. */
+    private static final double CONCURRENT = 0.05;
+
     private long acknowledgedMillis = Long.MIN_VALUE;
 
     /** The latest time of delivery among the acknowledged messages. */
@@ -21,12 +24,14 @@ final class Pace {
 
     // The current round.
     private double roundWork;
+    private double roundPassedWork;
     private long roundBusyMillis;
     private long roundBatchSumMillis;
     private double roundLatencyMillis;
 
     // The earlier rounds, as sums that decay.
     private double work;
+    private double passedWork;
     private double busyMillis;
     private double batchSumMillis;
     private double latencyMillis;
@@ -44,6 +49,7 @@ final class Pace {
             demand.took(batchMillis * work / batchSumMillis);
         }
         acknowledgedMillis = nowMillis;
+        roundPassedWork += hasPassed(deliveredMillis) ? cost : 0;
         reachedMillis = Math.max(reachedMillis, deliveredMillis);
         roundWork += cost;
         roundBusyMillis += took;
@@ -73,7 +79,9 @@ final class Pace {
         busyMillis = decay * busyMillis + (wasSaturated ? millis : Math.min(millis, roundBusyMillis));
         latencyMillis = decay * latencyMillis + roundLatencyMillis;
         batchSumMillis = decay * batchSumMillis + roundBatchSumMillis;
+        passedWork = decay * passedWork + roundPassedWork;
         roundWork = 0;
+        roundPassedWork = 0;
         roundBatchSumMillis = 0;
         roundBusyMillis = 0;
         roundLatencyMillis = 0;
@@ -86,6 +94,10 @@ final class Pace {
 
     boolean isKnown() {
         return work >= MIN_WORK;
+    }
+
+    boolean isConcurrent() {
+        return isKnown() && passedWork > CONCURRENT * work;
     }
 
     /** Work per second. The pace must be known. */
