@@ -1123,6 +1123,19 @@ const scenarios = {
       {'x-queue-type': 'quorum', 'x-elastic': true, 'x-hash-header': 'customer'},
     );
 
+    await form.getByLabel('Name', {exact: true}).fill('jobs');
+    await form.getByLabel('Type', {exact: true}).selectOption('elastic');
+    await form.getByRole('button', {name: 'Declare'}).click();
+    await page.getByText('Queue jobs declared.').waitFor();
+    await api('PUT', ['policies', '/', 'even'], {pattern: '^jobs$', definition: {balance: 'load'}});
+    await api('PUT', ['policies', '/', 'short'], {pattern: '^jobs$', definition: {'max-length': 5}});
+    await page.getByRole('link', {name: 'jobs', exact: true}).click();
+    await page.locator('tr', {hasText: /balance.*load.*policy even/}).waitFor();
+    await page.locator('tr', {hasText: /delayed-retry-max.*300,000 ms.*default/}).waitFor();
+    await page.getByText("Policy 'even' displaces 'short' on queue 'jobs'").waitFor();
+    await window.visit('policies');
+    await page.locator('tr', {hasText: /^short.*displaces/}).waitFor();
+
     await api('PUT', ['vhost-limits', '/', 'max-queues'], {value: 9});
     await window.visit('limits');
     await page.locator('tr', {hasText: 'max-queues'}).getByRole('button', {name: 'Remove'}).click();
