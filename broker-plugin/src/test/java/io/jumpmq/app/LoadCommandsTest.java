@@ -172,11 +172,47 @@ class LoadCommandsTest {
         Result result = run("demo", "--uri", broker.uri(), "--messages", "3000", "--format", "json");
         assertThat(result.code()).as(result.out() + result.err()).isZero();
         JsonNode json = new ObjectMapper().readTree(result.out());
+        assertThat(json.fieldNames())
+                .toIterable()
+                .containsExactlyInAnyOrder("good", "compare", "messages", "steps", "ordered", "balance");
+        for (String side : List.of("ring", "elastic")) {
+            JsonNode measured = json.get("compare").get(side);
+            assertThat(measured.get("processed").asInt() + measured.get("backlog").asInt())
+                    .isEqualTo(json.at("/compare/messages").asInt());
+            assertThat(measured.get("keys_out_of_order").asInt()).isZero();
+        }
+        // The slow consumer cannot process its share of the ring in this time, and a busy machine does not help it.
+        assertThat(json.at("/compare/ring/backlog").asInt()).isPositive();
         assertThat(json.get("steps")).hasSize(4);
         assertThat(json.at("/ordered/out_of_order_before").asInt()).isPositive();
         assertThat(json.at("/ordered/out_of_order_after").asInt(-1)).isZero();
         assertThat(json.at("/balance/busiest_before").asDouble()).isGreaterThan(1.4);
         assertThat(json.at("/balance/busiest_after").asDouble()).isBetween(1.0, 1.15);
+    }
+
+    @Test
+    @Tag("slow")
+    void theComparisonPrintsPlainRowsAndDeletesItsDurableQueue() throws Exception {
+        try (JumpMq own = JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            Result result = run("demo", "compare", "--uri", own.uri());
+            assertThat(result.code()).as(result.out() + result.err()).isZero();
+            assertThat(result.out())
+                    .contains("x-queue-type=elastic", "other keys held up by it")
+                    .containsPattern("14 s( +[0-9,]+ +[0-9.]+ s){2}\n")
+                    .containsPattern("keys out of order +0 +0\n")
+                    .doesNotContain("\u001b");
+
+            Result queues = run("ctl", "--uri", "http://127.0.0.1:" + own.managementPort(), "list_queues", "name");
+            assertThat(queues.code()).as(queues.err()).isZero();
+            assertThat(queues.out()).doesNotContain("jumpmq-demo");
+        }
+    }
+
+    @Test
+    void theComparisonRefusesAMessageCount() {
+        Result result = run("demo", "compare", "--uri", broker.uri(), "--messages", "3000");
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).contains("'demo compare' does not take --messages");
     }
 
     @Test

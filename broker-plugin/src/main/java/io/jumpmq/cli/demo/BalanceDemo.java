@@ -3,13 +3,10 @@ package io.jumpmq.cli.demo;
 import com.rabbitmq.client.Connection;
 import io.jumpmq.cli.ring.RingReport;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -22,9 +19,6 @@ import java.util.stream.IntStream;
  */
 final class BalanceDemo {
     private static final int CONSUMERS = 12;
-    private static final int KEYS = 1_000;
-    private static final int HOTTEST_KEY_MESSAGES = 600;
-    private static final double ZIPF_EXPONENT = 0.8;
     private static final double EVEN = 1.15;
     private static final long PAUSE_MILLIS = 500;
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -32,20 +26,16 @@ final class BalanceDemo {
     private final KeyedWorkload workload;
 
     /** The key of each message. */
-    private final List<Integer> sample = new ArrayList<>();
+    private final List<Integer> sample = ZipfKeys.sample();
 
     private final double[] before;
 
     /** Declares the queue and sends the first sample. */
     BalanceDemo(Connection connection) throws IOException, InterruptedException, TimeoutException {
-        for (int key = 0; key < KEYS; key++) {
-            sample.addAll(Collections.nCopies((int) (HOTTEST_KEY_MESSAGES / Math.pow(key + 1, ZIPF_EXPONENT)), key));
-        }
-        Collections.shuffle(sample, new Random(0));
-        workload = new KeyedWorkload(
+        workload = KeyedWorkload.onQueue(
                 connection,
                 Map.of("x-elastic", true, "x-balance", "load", "x-hash-header", KeyedWorkload.KEY_HEADER),
-                KEYS);
+                ZipfKeys.KEYS);
         for (int consumer = 1; consumer <= CONSUMERS; consumer++) {
             workload.join(consumer);
         }
@@ -58,8 +48,8 @@ final class BalanceDemo {
                 Locale.ROOT,
                 "%nx-balance=load: %d consumers of an elastic queue, %,d keys, the hottest with %.1f %% of the messages%n",
                 CONSUMERS,
-                KEYS,
-                100.0 * HOTTEST_KEY_MESSAGES / sample.size()));
+                ZipfKeys.KEYS,
+                ZipfKeys.hottestPercent(sample)));
         say.accept("  the broker measures the load for about 10 s, then moves buckets\n");
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (max(measure()) > EVEN && System.nanoTime() - deadline < 0) {

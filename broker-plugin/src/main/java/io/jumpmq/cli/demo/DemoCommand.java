@@ -1,5 +1,6 @@
 package io.jumpmq.cli.demo;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.cli.common.AmqpEndpoint;
@@ -10,6 +11,7 @@ import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.UsageException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +28,8 @@ import picocli.CommandLine.ScopeType;
 @Command(
         name = "demo",
         description = {
-            "Demonstrates weighted rings, ordered ring changes and load balancing with real messages.",
-            "Runs the demos ring, ordered and balance; on another broker than JumpMQ, only ring.",
+            "Demonstrates the elastic queue, weighted rings and load balancing with real messages.",
+            "Runs the demos compare, ring, ordered and balance; on another broker than JumpMQ, only ring.",
             "Uses the broker at localhost:5672, or starts an embedded broker if the connection is refused."
         },
         mixinStandardHelpOptions = true,
@@ -100,10 +102,43 @@ public final class DemoCommand implements Callable<Integer> {
             if (!isJumpMq) {
                 return List.of(showRing(connection, false));
             }
+            // The broker measures this load while the other demos run.
             BalanceDemo balance = new BalanceDemo(connection);
-            return List.of(
-                    showRing(connection, true), OrderedDemo.run(connection, this::say), balance.finish(this::say));
+            List<Finding> findings = new ArrayList<>(compareIfSupported(connection));
+            say("\nA ring spreads keys by weight, and moves few of them when it changes\n");
+            findings.add(showRing(connection, true));
+            findings.add(OrderedDemo.run(connection, this::say));
+            findings.add(balance.finish(this::say));
+            return findings;
         });
+    }
+
+    /** An older JumpMQ, or a cluster during its upgrade, refuses the queue type and can still run the other demos. */
+    private List<Finding> compareIfSupported(Connection connection) throws Exception {
+        try {
+            return List.of(ComparisonDemo.run(connection, this::say));
+        } catch (IOException e) {
+            if (e.getCause() instanceof ShutdownSignalException signal
+                    && signal.getReason() instanceof AMQP.Channel.Close close
+                    && close.getReplyCode() == AMQP.PRECONDITION_FAILED) {
+                console.complain("skipping 'demo compare', which the broker refused: " + close.getReplyText());
+                return List.of();
+            }
+            throw e;
+        }
+    }
+
+    @Command(
+            name = "compare",
+            description = {
+                "Runs a ring beside x-queue-type=elastic, under hot keys, a slow consumer and a failing key.",
+                "Shows the backlog and the longest wait of each, and how many keys were held up or out of order.",
+                "Exits with 1 if the elastic queue reordered a key."
+            },
+            mixinStandardHelpOptions = true)
+    int compare() throws Exception {
+        refuseMessages("'demo compare' does not take");
+        return run((connection, isJumpMq) -> List.of(ComparisonDemo.run(connection, this::say)));
     }
 
     @Command(

@@ -69,11 +69,11 @@ final class ElasticDemo {
     ElasticDemo(Connection connection, int keys, Consumer<String> say) throws IOException {
         this.keys = keys;
         this.say = say;
-        this.elastic = new KeyedWorkload(
+        this.elastic = KeyedWorkload.onQueue(
                 connection,
                 Map.of("x-elastic", true, "x-elastic-buckets", BUCKETS, "x-hash-header", KeyedWorkload.KEY_HEADER),
                 keys);
-        this.plain = new KeyedWorkload(connection, Map.of(), keys);
+        this.plain = KeyedWorkload.onQueue(connection, Map.of(), keys);
     }
 
     /** Returns whether the elastic queue kept every key in order and moved the predicted shares. */

@@ -4,53 +4,126 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A temporary queue with numbered consumers. It records which consumer processes each key, and
+ * A temporary queue or ring with numbered consumers. It records which consumer processes each key, and
  * which keys are processed out of order. One thread drives it; the client's threads deliver.
  */
-final class KeyedWorkload {
+final class KeyedWorkload implements AutoCloseable {
     /** The header that carries a message's key. */
     static final String KEY_HEADER = "order";
 
-    /** One delivery in so many is requeued. */
+    /** The consumers of {@link #onQueue} requeue one delivery in so many. */
     static final int REQUEUE_ONE_IN = 100;
 
     private static final int PREFETCH = 50;
     private static final int MAX_UNPROCESSED = 2_000;
     private static final long TIMEOUT_SECONDS = 60;
 
+    /** A queue of the type elastic cannot be exclusive, so it expires if the demo is killed. */
+    private static final int EXPIRES_MILLIS = 60_000;
+
+    private enum Kind {
+ PLAIN_QUEUE,
+ ELASTIC_QUEUE,
+ RING
+ }
+
+    /** What the consumers do with a delivery. */
+    interface Handler {
+        int prefetch();
+
+        /** How long this consumer works on a delivery before {@link #process} decides the outcome. */
+        int workMillis(int consumer);
+
+        /** Returns true to acknowledge the message with this number, and false to requeue it. */
+        boolean process(int consumer, int key, int number);
+    }
+
+    /** Takes no time, and requeues at random. */
+    private static final class QuickHandler implements Handler {
+        private final SplittableRandom random = new SplittableRandom();
+
+        @Override
+        public int prefetch() {
+            return PREFETCH;
+        }
+
+        @Override
+        public int workMillis(int consumer) {
+            return 0;
+        }
+
+        @Override
+        public boolean process(int consumer, int key, int number) {
+            return random.nextInt(REQUEUE_ONE_IN) != 0;
+        }
+    }
+
     private final Connection connection;
     private final Channel publishing;
-    private final String queue = "jumpmq-demo-" + UUID.randomUUID();
+    private final Handler handler;
+    private final Kind kind;
+
+    /** The name of the queue, or of the ring's exchange. */
+    private final String destination = "jumpmq-demo-" + UUID.randomUUID();
+
     private final Map<Integer, Worker> workers = new HashMap<>();
     private final Semaphore window = new Semaphore(MAX_UNPROCESSED);
     private int published;
 
     // Guarded by this.
-    private final SplittableRandom random = new SplittableRandom();
     private final BitSet processed = new BitSet();
     private final BitSet keysOutOfOrder = new BitSet();
     private final int[] newestByKey;
     private final int[] consumerByKey;
 
-    KeyedWorkload(Connection connection, Map<String, Object> queueArguments, int keys) throws IOException {
+    private KeyedWorkload(Connection connection, Kind kind, int keys, Handler handler) throws IOException {
         this.connection = connection;
+        this.kind = kind;
+        this.handler = handler;
         this.newestByKey = new int[keys];
         this.consumerByKey = new int[keys];
         this.publishing = connection.createChannel();
-        publishing.queueDeclare(queue, false, true, false, queueArguments);
+    }
+
+    /** An exclusive queue with quick consumers. It ends with the connection, so it need not be closed. */
+    static KeyedWorkload onQueue(Connection connection, Map<String, Object> arguments, int keys) throws IOException {
+        Kind kind = arguments.containsKey("x-elastic") ? Kind.ELASTIC_QUEUE : Kind.PLAIN_QUEUE;
+        KeyedWorkload workload = new KeyedWorkload(connection, kind, keys, new QuickHandler());
+        workload.publishing.queueDeclare(workload.destination, false, true, false, arguments);
+        return workload;
+    }
+
+    /** A queue with the defaults of {@code x-queue-type=elastic}. */
+    static KeyedWorkload onElasticType(Connection connection, int keys, Handler handler) throws IOException {
+        KeyedWorkload workload = new KeyedWorkload(connection, Kind.ELASTIC_QUEUE, keys, handler);
+        Map<String, Object> arguments =
+                Map.of("x-queue-type", "elastic", "x-hash-header", KEY_HEADER, "x-expires", EXPIRES_MILLIS);
+        workload.publishing.queueDeclare(workload.destination, true, false, false, arguments);
+        return workload;
+    }
+
+    /** A consistent-hash exchange, to which each consumer binds an exclusive queue of its own. */
+    static KeyedWorkload onRing(Connection connection, int keys, Handler handler) throws IOException {
+        KeyedWorkload workload = new KeyedWorkload(connection, Kind.RING, keys, handler);
+        workload.publishing.exchangeDeclare(
+                workload.destination, "x-consistent-hash", false, true, Map.of("hash-header", KEY_HEADER));
+        return workload;
     }
 
     static String name(int consumer) {
@@ -60,15 +133,20 @@ final class KeyedWorkload {
     void join(int consumer) throws IOException {
         Worker worker = new Worker(consumer, connection.createChannel());
         workers.put(consumer, worker);
-        worker.channel.basicQos(PREFETCH);
+        String queue = destination;
+        if (kind == Kind.RING) {
+            queue = worker.channel.queueDeclare().getQueue();
+            worker.channel.queueBind(queue, destination, "1");
+        }
+        worker.channel.basicQos(handler.prefetch());
         worker.channel.basicConsume(
                 queue,
                 false,
                 name(consumer),
                 false,
                 false,
-                Map.of("x-member-id", name(consumer)),
-                (tag, delivery) -> process(worker, delivery),
+                kind == Kind.ELASTIC_QUEUE ? Map.of("x-member-id", name(consumer)) : Map.of(),
+                (tag, delivery) -> receive(worker, delivery),
                 tag -> {});
     }
 
@@ -96,7 +174,7 @@ final class KeyedWorkload {
             for (int i = 0; i < burst; i++) {
                 ByteBuffer body =
                         ByteBuffer.allocate(2 * Integer.BYTES).putInt(key).putInt(published++);
-                publishing.basicPublish("", queue, properties, body.array());
+                publishing.basicPublish(kind == Kind.RING ? destination : "", destination, properties, body.array());
             }
         }
     }
@@ -113,17 +191,34 @@ final class KeyedWorkload {
         }
     }
 
-    private synchronized void process(Worker worker, Delivery delivery) throws IOException {
-        long tag = delivery.getEnvelope().getDeliveryTag();
-        if (worker.hasCrashed) {
-            return;
-        } else if (random.nextInt(REQUEUE_ONE_IN) == 0) {
-            worker.channel.basicNack(tag, false, true);
+    /** Waits on a timer, because the client's few threads are shared by all consumers. */
+    private void receive(Worker worker, Delivery delivery) throws IOException {
+        int millis = handler.workMillis(worker.number);
+        if (millis == 0) {
+            process(worker, delivery);
             return;
         }
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run).execute(() -> {
+            try {
+                process(worker, delivery);
+            } catch (IOException | ShutdownSignalException e) {
+                // The connection is lost, which the next publish reports.
+            }
+        });
+    }
+
+    private synchronized void process(Worker worker, Delivery delivery) throws IOException {
+        if (worker.hasCrashed) {
+            return;
+        }
+        long tag = delivery.getEnvelope().getDeliveryTag();
         ByteBuffer body = ByteBuffer.wrap(delivery.getBody());
         int key = body.getInt();
         int number = body.getInt();
+        if (!handler.process(worker.number, key, number)) {
+            worker.channel.basicNack(tag, false, true);
+            return;
+        }
         worker.channel.basicAck(tag, false);
         if (number < newestByKey[key]) {
             keysOutOfOrder.set(key);
@@ -156,6 +251,19 @@ final class KeyedWorkload {
         int count = worker.processed;
         worker.processed = 0;
         return count;
+    }
+
+    /** Stops the consumers, and deletes the queue or ring with its backlog. */
+    @Override
+    public void close() throws IOException {
+        for (int consumer : List.copyOf(workers.keySet())) {
+            crash(consumer);
+        }
+        if (kind == Kind.RING) {
+            publishing.exchangeDelete(destination);
+        } else {
+            publishing.queueDelete(destination);
+        }
     }
 
     private static final class Worker {

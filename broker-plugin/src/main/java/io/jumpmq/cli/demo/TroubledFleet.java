@@ -1,0 +1,98 @@
+package io.jumpmq.cli.demo;
+
+import java.util.BitSet;
+import java.util.function.LongSupplier;
+
+/**
+ * The consumers of one side of {@link ComparisonDemo}: one is slow, and one key fails for a while. Measures how the
+ * messages fare. Messages are numbered from 0 in the order of publishing.
+ */
+final class TroubledFleet implements KeyedWorkload.Handler {
+    static final int CONSUMERS = 8;
+    static final int SLOW_CONSUMER = 3;
+
+    /** Long enough that round trips matter little, even on a busy machine. */
+    static final int WORK_MILLIS = 40;
+    static final int SLOW_WORK_MILLIS = 200;
+
+    /** The ring does not give this key to the slow consumer, so the two causes stay apart. */
+    static final int FAILING_KEY = 9;
+
+    /**
+     * The state at one moment.
+     *
+     * @param backlog the messages that are published and not yet processed
+     * @param waitMillis the age of the oldest of these, apart from those of the failing key
+     * @param keysHeldUp the other keys with a message that waited while its consumer failed twice in a row, so that a
+     *     retry went ahead of it. A message counts once it is processed.
+     */
+    record Reading(int processed, int backlog, long waitMillis, int failures, int keysHeldUp) {}
+
+    private final LongSupplier clockMillis;
+    private final long[] publishedAtMillis;
+
+    /** The unprocessed messages, apart from those of the failing key. */
+    private final BitSet waiting = new BitSet();
+
+    private final BitSet done = new BitSet();
+    private final BitSet keysHeldUp = new BitSet();
+
+    /** By consumer, how many messages were published when its last attempt failed; 0 if that succeeded. */
+    private final int[] publishedAtFailure = new int[CONSUMERS + 1];
+
+    /** By consumer, the messages below this number have waited through two of its failures in a row. */
+    private final int[] heldUpBelow = new int[CONSUMERS + 1];
+
+    private int published;
+    private int failures;
+    private boolean keyFails;
+
+    TroubledFleet(int messages, LongSupplier clockMillis) {
+        this.clockMillis = clockMillis;
+        this.publishedAtMillis = new long[messages];
+    }
+
+    synchronized void setKeyFails(boolean keyFails) {
+        this.keyFails = keyFails;
+    }
+
+    /** To be called before each message is published. */
+    synchronized void publishing(int key) {
+        waiting.set(published, key != FAILING_KEY);
+        publishedAtMillis[published++] = clockMillis.getAsLong();
+    }
+
+    /** With more, a ring's consumer would process a key's later messages ahead of one that it has requeued. */
+    @Override
+    public int prefetch() {
+        return 1;
+    }
+
+    @Override
+    public int workMillis(int consumer) {
+        return consumer == SLOW_CONSUMER ? SLOW_WORK_MILLIS : WORK_MILLIS;
+    }
+
+    @Override
+    public synchronized boolean process(int consumer, int key, int number) {
+        if (keyFails && key == FAILING_KEY) {
+            failures++;
+            heldUpBelow[consumer] = Math.max(heldUpBelow[consumer], publishedAtFailure[consumer]);
+            publishedAtFailure[consumer] = published;
+            return false;
+        }
+        publishedAtFailure[consumer] = 0;
+        if (key != FAILING_KEY && number < heldUpBelow[consumer]) {
+            keysHeldUp.set(key);
+        }
+        waiting.clear(number);
+        done.set(number);
+        return true;
+    }
+
+    synchronized Reading read() {
+        int processed = done.cardinality();
+        long waitMillis = waiting.isEmpty() ? 0 : clockMillis.getAsLong() - publishedAtMillis[waiting.nextSetBit(0)];
+        return new Reading(processed, published - processed, waitMillis, failures, keysHeldUp.cardinality());
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.jumpmq.cli.demo;
+
+import org.jspecify.annotations.NullMarked;
