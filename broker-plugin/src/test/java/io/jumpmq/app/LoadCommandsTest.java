@@ -177,7 +177,8 @@ class LoadCommandsTest {
                 .containsExactlyInAnyOrder("good", "compare", "messages", "steps", "ordered", "balance");
         for (String side : List.of("ring", "elastic")) {
             JsonNode measured = json.get("compare").get(side);
-            assertThat(measured.get("processed").asInt() + measured.get("backlog").asInt())
+            assertThat(measured.get("processed").asInt()
+                            + measured.get("backlog").asInt())
                     .isEqualTo(json.at("/compare/messages").asInt());
             assertThat(measured.get("keys_out_of_order").asInt()).isZero();
         }
@@ -193,7 +194,8 @@ class LoadCommandsTest {
     @Test
     @Tag("slow")
     void theComparisonPrintsPlainRowsAndDeletesItsDurableQueue() throws Exception {
-        try (JumpMq own = JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+        try (JumpMq own =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
             Result result = run("demo", "compare", "--uri", own.uri());
             assertThat(result.code()).as(result.out() + result.err()).isZero();
             assertThat(result.out())

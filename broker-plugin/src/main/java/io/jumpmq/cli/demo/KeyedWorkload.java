@@ -38,10 +38,10 @@ final class KeyedWorkload implements AutoCloseable {
     private static final int EXPIRES_MILLIS = 60_000;
 
     private enum Kind {
- PLAIN_QUEUE,
- ELASTIC_QUEUE,
- RING
- }
+        PLAIN_QUEUE,
+        ELASTIC_QUEUE,
+        RING
+    }
 
     /** What the consumers do with a delivery. */
     interface Handler {
@@ -198,13 +198,14 @@ final class KeyedWorkload implements AutoCloseable {
             process(worker, delivery);
             return;
         }
-        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run).execute(() -> {
-            try {
-                process(worker, delivery);
-            } catch (IOException | ShutdownSignalException e) {
-                // The connection is lost, which the next publish reports.
-            }
-        });
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> {
+                    try {
+                        process(worker, delivery);
+                    } catch (IOException | ShutdownSignalException e) {
+                        // The connection is lost, which the next publish reports.
+                    }
+                });
     }
 
     private synchronized void process(Worker worker, Delivery delivery) throws IOException {

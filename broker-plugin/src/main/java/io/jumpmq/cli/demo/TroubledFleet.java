@@ -13,6 +13,7 @@ final class TroubledFleet implements KeyedWorkload.Handler {
 
     /** Long enough that round trips matter little, even on a busy machine. */
     static final int WORK_MILLIS = 40;
+
     static final int SLOW_WORK_MILLIS = 200;
 
     /** The ring does not give this key to the slow consumer, so the two causes stay apart. */
