@@ -24,8 +24,6 @@ final class ComparisonDemo {
     private static final int SECONDS_PER_ROW = 2;
     private static final int FAILS_FROM_SECOND = 2;
     private static final int FAILS_UNTIL_SECOND = 8;
-    private static final String TIMELINE_ROW = "  %4s  %9s %13s  %9s %13s  %s";
-    private static final String RESULT_ROW = "  %-32s %8s %14s%n";
 
     /** The ring or the elastic queue, with its consumers. */
     private record Side(KeyedWorkload workload, TroubledFleet fleet) {
@@ -152,11 +150,11 @@ final class ComparisonDemo {
     }
 
     private void sayTimelineRow(Object... cells) {
-        say.accept(String.format(TIMELINE_ROW, cells).stripTrailing() + "\n");
+        say.accept(String.format("  %4s  %9s %13s  %9s %13s  %s", cells).stripTrailing() + "\n");
     }
 
     private void sayResultRow(String subject, String ofRing, String ofElastic) {
-        say.accept(String.format(RESULT_ROW, subject, ofRing, ofElastic));
+        say.accept(String.format("  %-32s %8s %14s%n", subject, ofRing, ofElastic));
     }
 
     private static String count(int count) {
