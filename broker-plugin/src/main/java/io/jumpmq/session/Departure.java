@@ -66,6 +66,11 @@ public final class Departure {
         return failure instanceof QueueUnreachableException ? interrupted(context) : failed(context);
     }
 
+    /** Whether the client has neither failed nor timed out. */
+    public boolean isOrderly() {
+        return cause == Cause.CLOSED || cause == Cause.INTERRUPTED;
+    }
+
     public ConsumerExit exit() {
         return exit;
     }

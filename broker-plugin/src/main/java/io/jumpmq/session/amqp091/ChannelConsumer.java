@@ -53,6 +53,15 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     /** Whether it took too long to acknowledge and was cancelled for that: what is on its way to it goes back. */
     private boolean expelled;
 
+    /** Whether its client has sent basic.cancel. */
+    private boolean isStopping;
+
+    /** How many deliveries were written to its client. */
+    private long deliveryCount;
+
+    /** The highest tag that it has acknowledged or discarded. Its application has also seen all earlier deliveries. */
+    private long finishedTag;
+
     /** Handed to the socket and not told to the queue yet. */
     private int writtenBytes;
 
@@ -125,6 +134,36 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         expelled = true;
     }
 
+    void stop() {
+        isStopping = true;
+    }
+
+    boolean isStopping() {
+        return isStopping;
+    }
+
+    boolean hadOneDelivery() {
+        return deliveryCount == 1;
+    }
+
+    void finished(long deliveryTag) {
+        finishedTag = Math.max(finishedTag, deliveryTag);
+    }
+
+    /** Whether this delivery may still have been in the client library's buffer. */
+    boolean mayBeUnseen(long deliveryTag) {
+        return deliveryTag > finishedTag;
+    }
+
+    /** Stops further deliveries until {@link #resume}, provided that the queue awaits a settlement from it. */
+    void pause() {
+        queue.setPrefetch(loop, number, 1);
+    }
+
+    void resume() {
+        queue.setPrefetch(loop, number, prefetch);
+    }
+
     boolean needsCredit() {
         return needsCredit;
     }
@@ -177,6 +216,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     /** Notes that a delivery went to the socket. Returns whether there is enough for {@link #returnWindow}. */
     boolean wrote(int bytes) {
+        deliveryCount++;
         writtenBytes += bytes;
         return writtenBytes >= RETURN_AT_BYTES;
     }

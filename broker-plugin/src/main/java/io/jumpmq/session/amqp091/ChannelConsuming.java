@@ -164,6 +164,7 @@ final class ChannelConsuming {
         ChannelConsumer consumer = consumers.remove(cancel.consumerTag());
         Method answer = cancel.nowait() ? null : new Method.BasicCancelOk(cancel.consumerTag());
         if (consumer == null) {
+            settling.rejects().fail();
             if (replies.hasTag(cancel.consumerTag())) {
                 replies.close();
             }
@@ -175,6 +176,8 @@ final class ChannelConsuming {
             writeAllOf(consumer);
             channel.answer(answer);
         }));
+        consumer.stop();
+        settling.rejects().onCancel(consumer);
     }
 
     /** The queue serves a consumer no more. A client that cannot be told that it waits in vain loses its channel. */
@@ -195,6 +198,7 @@ final class ChannelConsuming {
 
     /** Cancels a consumer and gives back what it holds. */
     void expel(ChannelConsumer consumer, Departure departure) {
+        settling.rejects().fail();
         HandBack handBack = new HandBack(loop, departure);
         handBack.leave(consumer.queue(), consumer.number());
         settling.forEach((tag, unacked) -> {
@@ -388,6 +392,7 @@ final class ChannelConsuming {
 
     /** Consumers leave, and what was not acknowledged returns to its queue. Goes on after that. */
     void close(Departure departure, Runnable then) {
+        settling.rejects().fail();
         HandBack handBack = new HandBack(loop, departure);
         consumers.values().forEach(consumer -> handBack.leave(consumer.queue(), consumer.number()));
         settling.takeAll((tag, unacked) -> {

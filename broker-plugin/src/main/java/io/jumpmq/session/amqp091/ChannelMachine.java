@@ -125,7 +125,11 @@ final class ChannelMachine {
             connection.during(Method.BasicPublish.ID);
             throw content.unexpectedMethod();
         }
-        if (in.getInt(index) == Method.BasicPublish.ID) {
+        int methodId = in.getInt(index);
+        if (methodId != Method.BasicReject.ID && methodId != Method.BasicCancel.ID) {
+            settling.rejects().fail();
+        }
+        if (methodId == Method.BasicPublish.ID) {
             publishing.onPublish(in, index + Integer.BYTES, length - Integer.BYTES);
             content.begin();
             return;

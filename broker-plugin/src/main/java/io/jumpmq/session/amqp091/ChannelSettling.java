@@ -27,6 +27,8 @@ final class ChannelSettling {
     private final UnackedDeliveries<Unacked> unacked = new UnackedDeliveries<>();
     private final Returns returns = new Returns();
     private final AcknowledgementTimeouts timeouts;
+    private final HeldRejects rejects;
+    private final boolean rejectsBeforeCancel;
 
     ChannelSettling(
             ChannelMachine channel,
@@ -41,6 +43,12 @@ final class ChannelSettling {
         this.counters = counters;
         this.loop = channel.loop();
         this.timeouts = new AcknowledgementTimeouts(channel, connection, unacked);
+        this.rejects = new HeldRejects(channel, this);
+        this.rejectsBeforeCancel = connection.client().rejectsBeforeCancel();
+    }
+
+    HeldRejects rejects() {
+        return rejects;
     }
 
     AcknowledgementTimeouts timeouts() {
@@ -154,12 +162,41 @@ final class ChannelSettling {
         settled();
     }
 
-    private void settle(long tag, Unacked delivery, Settlement how) {
+    private void settle(long tag, Unacked delivery, Settlement said) {
+        Settlement how = meaning(tag, delivery, said);
+        ChannelConsumer consumer = delivery.consumer();
+        if (consumer != null && how.isFinal()) {
+            consumer.finished(tag);
+        }
         if (channel.mode() instanceof TransactionMode transaction) {
             transaction.settle(tag, delivery, how);
+        } else if (consumer != null && how == Settlement.REQUEUE && rejectsBeforeCancel && mayBeUnseen(tag, delivery)) {
+            rejects.add(consumer, tag, delivery);
         } else {
+            rejects.fail();
             settleNow(tag, delivery, how);
         }
+    }
+
+    /**
+     * After basic.cancel, a requeue only hands back a prefetched delivery. The exception is a client that cancels after
+     * a single delivery: it polls, and processes the message afterwards.
+     */
+    private Settlement meaning(long tag, Unacked delivery, Settlement said) {
+        ChannelConsumer consumer = delivery.consumer();
+        if (said.isFinal() || consumer == null || !consumer.isStopping()) {
+            return said;
+        }
+        boolean polls = consumer.hadOneDelivery() && !rejectsBeforeCancel;
+        return !polls && mayBeUnseen(tag, delivery) ? Settlement.RELEASE : said;
+    }
+
+    /** Whether the application may never have seen a delivery, in a queue that counts only real failures. */
+    private static boolean mayBeUnseen(long tag, Unacked delivery) {
+        ChannelConsumer consumer = delivery.consumer();
+        return consumer != null
+                && consumer.mayBeUnseen(tag)
+                && delivery.queue().settings().isolatesFailures();
     }
 
     private static AmqpException unknownTag(long tag) {
@@ -197,7 +234,7 @@ final class ChannelSettling {
         if (!requeue) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "requeue=false");
         }
-        takeAll((tag, delivery) -> settleNow(tag, delivery, Settlement.NACK));
+        takeAll((tag, delivery) -> settleNow(tag, delivery, meaning(tag, delivery, Settlement.NACK)));
         settled();
     }
 }

@@ -26,6 +26,7 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -89,6 +90,12 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     /** Whether something came when it had closed, and is on its way back. */
     private boolean late;
+
+    /** Whether the client has withdrawn its credit while it had unsettled deliveries, as it does before it detaches. */
+    private boolean isStopping;
+
+    /** The deliveries that the client has released in this turn. They are not delayed if it stops the link next. */
+    private final List<Unsettled> released = new ArrayList<>(0);
 
     /** What proton knows a delivery by that waits for its outcome. */
     private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
@@ -173,6 +180,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
     @Override
     public void onFlow() {
+        isStopping = (link.getDrain() || link.getCredit() <= 0) && (unsettled() > 0 || !released.isEmpty());
+        returnReleased(isStopping);
         credit.update();
         if (link.getDrain()) {
             session.drain(this);
@@ -210,8 +219,28 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             about.disposition(said);
             about.settle();
             if (!closed) { // Closing has returned it to its queue.
-                settle(unsettled, meaning(said));
+                onSettled(unsettled, meaning(said));
             }
+        }
+    }
+
+    private void onSettled(Unsettled unsettled, Settlement how) {
+        if (how != Settlement.RETURN || !record.settings().isolatesFailures()) {
+            returnReleased(isStopping);
+            settle(unsettled, how);
+            return;
+        }
+        if (released.isEmpty()) {
+            loop.atTurnEnd(() -> returnReleased(isStopping));
+        }
+        released.add(unsettled);
+    }
+
+    private void returnReleased(boolean isOrderlyStop) {
+        if (!released.isEmpty()) {
+            released.forEach(one -> settle(one, isOrderlyStop ? Settlement.RELEASE : Settlement.RETURN));
+            released.clear();
+            session.settled();
         }
     }
 
@@ -428,6 +457,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     @Override
     public void close(Departure departure, Runnable then) {
         closed = true;
+        returnReleased(departure.isOrderly());
         HandBack handBack = new HandBack(loop, departure);
         handBack.leave(queue, number);
         forEachUnsettled(ours -> {

@@ -5,19 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
+import org.apache.qpid.proton.amqp.messaging.Modified;
 import org.apache.qpid.proton.amqp.messaging.Released;
 import org.apache.qpid.proton.amqp.transport.AmqpError;
 import org.apache.qpid.proton.amqp.transport.Attach;
 import org.apache.qpid.proton.amqp.transport.Close;
 import org.apache.qpid.proton.amqp.transport.Detach;
+import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.End;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
+import org.apache.qpid.proton.amqp.transport.Flow;
+import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.message.Message;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,7 +46,7 @@ class ReturnedDeliveriesTest {
                 "x-queue-type",
                 "quorum",
                 "x-delayed-retry-type",
-                "failed",
+                "all",
                 "x-delayed-retry-min",
                 600_000,
                 "x-delivery-limit",
@@ -116,15 +122,67 @@ class ReturnedDeliveriesTest {
         worker.pause();
 
         assertThat(worker.last(Detach.class).getError().getDescription()).contains("within 50 ms");
+        talk.node.advance(600_000);
         assertThat(worker(Map.of()).received())
                 .extracting(Message::getDeliveryCount)
                 .containsExactly(0L, 0L);
+    }
+
+    /** Qpid JMS drains its link before it releases, and other clients set the credit to zero. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aReleaseAfterTheLinkWasStoppedStartsNoDelay(boolean drains) {
+        Conversation worker = worker(Map.of());
+        Flow stop = Conversation.credit(Conversation.window(2, 10_000), LINK, drains ? 10 : 2);
+        stop.setDrain(drains);
+        worker.say(stop);
+        worker.settle(0, 1, Released.getInstance());
+        end(worker, "link", null);
+
+        assertThat(worker(Map.of()).received()).hasSize(2);
+    }
+
+    @Test
+    void aReleaseThatArrivesWithTheDetachStartsNoDelay() {
+        Conversation worker = worker(Map.of());
+        Disposition release = new Disposition();
+        release.setRole(Role.RECEIVER);
+        release.setFirst(UnsignedInteger.ZERO);
+        release.setLast(UnsignedInteger.ONE);
+        release.setSettled(true);
+        release.setState(Released.getInstance());
+        Detach detach = new Detach();
+        detach.setHandle(UnsignedInteger.valueOf(LINK));
+        ByteBuf frames = Unpooled.buffer();
+        for (Object body : List.of(release, detach)) {
+            FrameCodec.get().write(frames, FrameCodec.AMQP, 0, body, null, Integer.MAX_VALUE, null);
+        }
+        worker.client.say(frames);
+        worker.pause();
+
+        assertThat(worker(Map.of()).received()).hasSize(2);
+    }
+
+    @Test
+    void aRunningLinksReleaseIsDelayedAndAStoppedLinksFailureCounts() {
+        Conversation worker = worker(Map.of());
+        worker.settle(0, 0, Released.getInstance());
+        worker.grant(LINK, 2);
+        Modified failed = new Modified();
+        failed.setDeliveryFailed(true);
+        worker.settle(1, 1, failed);
+        end(worker, "link", null);
+
+        assertThat(worker(Map.of()).received()).isEmpty();
+        assertThat(talk.queue().ready()).isOne();
     }
 
     @Test
     void aReleasedMessageHasNoDeliveryCount() {
         Conversation worker = worker(Map.of());
         worker.settle(0, 0, Released.getInstance());
+        talk.node.advance(600_000);
+        worker.pause();
 
         List<Message> received = worker.received();
         assertThat(received.get(2).getMessageAnnotations().getValue())

@@ -1,0 +1,97 @@
+package io.jumpmq.session.amqp091;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.queue.port.Settlement;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds back a consumer's rejects until it is clear whether they report failures or begin an orderly stop. This is for
+ * clients that {@linkplain Handshake.Client#rejectsBeforeCancel reject their prefetched deliveries before they cancel}.
+ * They do so in the order of the tags, without a pause or another frame in between, but each frame may arrive on its own.
+ *
+ * <p>The consumer gets no deliveries meanwhile, because they could overtake a rejected message of the same key. Belongs to
+ * its connection's loop.
+ */
+final class HeldRejects {
+    /** The longest pause between two frames of a stop. */
+    private static final long MAX_PAUSE_MILLIS = 50;
+
+    /** The longest time that all frames of a stop take. */
+    private static final long MAX_HOLD_MILLIS = 1_000;
+
+    private final ChannelMachine channel;
+    private final ChannelSettling settling;
+    private final Loop loop;
+    private final NavigableMap<Long, Unacked> held = new TreeMap<>();
+
+    /** Whose deliveries are held; null if none are. */
+    private @Nullable ChannelConsumer consumer;
+
+    private long firstMillis;
+    private Timer timer = Timer.NONE;
+
+    HeldRejects(ChannelMachine channel, ChannelSettling settling) {
+        this.channel = channel;
+        this.settling = settling;
+        this.loop = channel.loop();
+    }
+
+    void add(ChannelConsumer from, long tag, Unacked delivery) {
+        if (consumer != null
+                && (consumer != from || tag < held.lastKey() || loop.nowMillis() - firstMillis >= MAX_HOLD_MILLIS)) {
+            fail();
+        }
+        if (consumer == null) {
+            consumer = from;
+            firstMillis = loop.nowMillis();
+            from.pause();
+        }
+        held.put(tag, delivery);
+        timer.cancel();
+        timer = loop.schedule(() -> channel.guarded(HeldRejects::fail).receive(this), MAX_PAUSE_MILLIS);
+    }
+
+    /** The client is not stopping the consumer, so the held rejects report failures. */
+    void fail() {
+        ChannelConsumer paused = consumer;
+        if (paused != null) {
+            settle(held, Settlement.REQUEUE);
+            end();
+            paused.resume();
+        }
+    }
+
+    /**
+     * The client has cancelled a consumer. Its application had not seen the newest deliveries yet, so a reject still
+     * reports a failure if the client has kept a later delivery and rejected one after that.
+     */
+    void onCancel(ChannelConsumer cancelled) {
+        if (cancelled != consumer) {
+            fail();
+            return;
+        }
+        long newest = held.lastKey();
+        settling.forEach((tag, kept) -> {
+            if (kept.consumer() == cancelled && tag < newest) {
+                settle(held.headMap(tag), Settlement.REQUEUE);
+            }
+        });
+        settle(held, Settlement.RELEASE);
+        end();
+    }
+
+    private void settle(Map<Long, Unacked> some, Settlement how) {
+        some.forEach((tag, delivery) -> settling.settleNow(tag, delivery, how));
+        some.clear();
+    }
+
+    private void end() {
+        consumer = null;
+        timer.cancel();
+        settling.settled();
+    }
+}

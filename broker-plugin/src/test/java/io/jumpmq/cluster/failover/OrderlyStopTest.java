@@ -1,0 +1,149 @@
+package io.jumpmq.cluster.failover;
+
+import static io.jumpmq.cluster.ThreeBrokers.LEADER;
+import static io.jumpmq.cluster.ThreeBrokers.STABLE;
+import static io.jumpmq.cluster.ThreeBrokers.THIRD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.value.FieldTable;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Replays the frames with which AMQP 0-9-1 clients hand back their prefetched deliveries when they stop. */
+class OrderlyStopTest extends FailoverScenario {
+    private static final String DEAD = "dead";
+    private static final String PIKA = "Pika Python Client Library";
+    private static final String JAVA = "RabbitMQ";
+
+    /** The first failure of a message sends it to the dead-letter queue. */
+    private void declareStrict(String type) {
+        cluster.declare(STABLE, DEAD, false, Map.of());
+        declare(type, Map.of("x-delivery-limit", 0, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", DEAD));
+    }
+
+    private void declare(String type, Map<String, Object> arguments) {
+        Map<String, Object> all = new HashMap<>(arguments);
+        all.put("x-queue-type", type);
+        if (type.equals("elastic")) {
+            all.putAll(Map.of("x-hash-header", "key", "x-delayed-retry-min", 60_000));
+        }
+        cluster.declare(LEADER, Q, false, all);
+    }
+
+    /** The first character of each body is its key. */
+    private void publish(RecordingClient publisher, String... bodies) {
+        for (String body : bodies) {
+            FieldTable key = FieldTable.of(Map.of("key", body.substring(0, 1)));
+            publisher.publish(Q, List.of(body), SimulatedClient.PERSISTENT.with(key));
+        }
+    }
+
+    /** A consumer that has received these messages, with the tags 1, 2 and so on. */
+    private RecordingClient worker(String product, String... bodies) {
+        RecordingClient worker =
+                new RecordingClient(cluster, THIRD, FieldTable.of(Map.of("product", product))).consume(Q, 10, false);
+        for (String body : bodies) {
+            int before = worker.deliveries.size();
+            publish(worker, body);
+            worker.awaitDeliveries(before + 1);
+        }
+        return worker;
+    }
+
+    /** Sends each frame on its own, 10 ms after the one before. */
+    private void replay(RecordingClient worker, String frames) {
+        for (String frame : frames.split("; ", -1)) {
+            String[] words = frame.split(" ", -1);
+            long number = words.length > 1 ? Long.parseLong(words[1]) : 0;
+            switch (words[0]) {
+                case "ack" -> worker.send(new Method.BasicAck(number, false));
+                case "reject" -> worker.send(new Method.BasicReject(number, true));
+                case "nack" -> worker.send(new Method.BasicNack(number, true, true));
+                case "recover" -> worker.send(new Method.BasicRecover(true));
+                case "select" -> worker.send(new Method.TxSelect());
+                case "commit" -> worker.send(new Method.TxCommit());
+                case "cancel" -> worker.send(new Method.BasicCancel("c", false));
+                case "close" -> worker.send(new Method.ChannelClose(200, "", 0, 0));
+                case "die" -> worker.peer.hangUp();
+                case "wait" -> cluster.run(number);
+                default -> throw new IllegalArgumentException(frame);
+            }
+            cluster.run(10);
+        }
+        cluster.run(200);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        PIKA + ", reject 1; reject 2; reject 3; reject 4; cancel; close, a b c d",
+        PIKA + ", ack 1; reject 2; reject 3; cancel; reject 4, b c d",
+        PIKA + ", reject 2; reject 3; reject 4; cancel; ack 1, b c d",
+        JAVA + ", cancel; ack 1; wait 5000; nack 2; nack 3; close, b c d",
+        JAVA + ", select; cancel; nack 1; commit; recover; close, a b c d",
+        "py-amqp, ack 1; cancel; reject 4; close, b c d"
+    })
+    void anOrderlyStopStartsNoDelayAndCountsNothing(String product, String frames, String returned) {
+        declareStrict("elastic");
+        replay(worker(product, "a", "b", "c", "d"), frames);
+
+        assertThat(drain(Q)).containsExactlyInAnyOrder(returned.split(" "));
+        assertThat(drain(DEAD)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        PIKA + ", reject 1; wait 60; reject 2; reject 3; reject 4; cancel; close, a",
+        PIKA + ", reject 1; ack 2; reject 3; reject 4; cancel; close, a",
+        PIKA + ", reject 1; reject 3; reject 4; cancel; close, a",
+        PIKA + ", reject 2; reject 1; reject 3; reject 4; cancel; close, b",
+        PIKA + ", ack 2; reject 1; reject 3; reject 4; cancel; close, a",
+        PIKA + ", nack 1; reject 2; reject 3; reject 4; cancel; close, a",
+        PIKA + ", reject 1, a",
+        PIKA + ", reject 1; close, a",
+        PIKA + ", reject 1; die, a",
+        JAVA + ", reject 1; cancel; nack 4; close, a",
+        JAVA + ", nack 1; cancel; nack 4; close, a",
+        JAVA + ", cancel; ack 2; nack 1; nack 4; close, a"
+    })
+    void aFailureCountsAlthoughItsConsumerStops(String product, String frames, String failed) {
+        declareStrict("elastic");
+        replay(worker(product, "a", "b", "c", "d"), frames);
+
+        assertThat(drain(DEAD)).containsExactly(failed);
+    }
+
+    @Test
+    void aPollingConsumersFailureCountsAfterItsCancel() {
+        declareStrict("elastic");
+        replay(worker(JAVA, "a"), "cancel; reject 1");
+
+        assertThat(drain(DEAD)).containsExactly("a");
+    }
+
+    @Test
+    void aPlainQueueCountsEveryReject() {
+        declareStrict("quorum");
+        replay(worker(PIKA, "a", "b"), "reject 1; cancel; reject 2");
+
+        assertThat(drain(DEAD)).containsExactly("a", "b");
+    }
+
+    @Test
+    void noMessageOvertakesARejectThatIsHeldBack() {
+        declare("elastic", Map.of());
+        RecordingClient publisher = connect(LEADER);
+        RecordingClient worker = worker(PIKA, "a1");
+        worker.send(new Method.BasicReject(1, true));
+        cluster.run(10);
+        publish(publisher, "a2", "b1", "c1");
+        cluster.run(500);
+
+        assertThat(worker.bodies()).containsExactlyInAnyOrder("a1", "b1", "c1");
+    }
+}
