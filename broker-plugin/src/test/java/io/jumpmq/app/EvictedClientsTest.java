@@ -7,6 +7,8 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.Delivery;
+import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.amqp.Environment;
 import com.rabbitmq.client.amqp.Management;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.qpid.jms.JmsConnectionFactory;
@@ -103,6 +106,38 @@ class EvictedClientsTest {
             management.queue("replies").autoDelete(true).declare();
         }
         assertThat(run("ctl list_queues --silent name node")).isEqualTo("replies\tn1\n");
+    }
+
+    /** The queue is on the evicted connection's node, so only the eviction returns its delivery. */
+    @Test
+    void anEvictionCountsNothingAgainstADelivery() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(nodes.get(2).uri());
+        factory.setAutomaticRecoveryEnabled(false);
+        Connection owner = factory.newConnection();
+        Channel channel = owner.createChannel();
+        channel.queueDeclare();
+        channel.queueDeclare(
+                "work", true, false, false, Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 600_000));
+        channel.basicPublish("", "work", null, new byte[0]);
+        CompletableFuture<Delivery> held = new CompletableFuture<>();
+        channel.basicConsume("work", (tag, delivery) -> held.complete(delivery), tag -> {});
+        await().until(held::isDone);
+        awaitQueues(2);
+
+        cutOffThirdNode();
+        awaitQueues(1);
+        proxies.forEach(FaultProxy::mend);
+        await().until(() -> !owner.isOpen());
+        assertThat(owner.getCloseReason()).hasMessageContaining("exclusive queues");
+
+        try (Connection next = factory.newConnection()) {
+            Channel reader = next.createChannel();
+            GetResponse again = await().until(() -> reader.basicGet("work", true), Objects::nonNull);
+            assertThat(again.getEnvelope().isRedeliver()).isTrue();
+            assertThat(again.getProps().getHeaders().getOrDefault("x-delivery-count", 0L))
+                    .isEqualTo(0L);
+        }
     }
 
     @Test

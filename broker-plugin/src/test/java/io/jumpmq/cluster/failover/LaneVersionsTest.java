@@ -50,6 +50,59 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 
+    /** The older versions lack some of the reasons for a return. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 4})
+    void everyKindOfReturnReachesAnOlderLeader(int version) {
+        cluster.speakQueueProtocol(version);
+        cluster.declare(LEADER, Q, false, Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 10));
+        fill(3);
+        RecordingClient stopping = connect(THIRD).consume(Q, 0, false);
+        stopping.awaitDeliveries(3);
+        stopping.send(new Method.BasicNack(3, true, true));
+        stopping.awaitDeliveries(6);
+        stopping.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
+        stopping.send(new Method.BasicNack(6, true, true));
+
+        for (int prefetch : new int[] {0, 0, 1}) { // Suspects, a prime suspect, and a single delivery.
+            RecordingClient dying = connect(THIRD).consume(Q, prefetch, false);
+            dying.awaitDeliveries(1);
+            cluster.run(200);
+            dying.peer.hangUp();
+            cluster.run(200);
+        }
+
+        assertThat(drain(Q)).containsExactlyInAnyOrder("0", "1", "2");
+        assertThat(stopping.failures()).isEmpty();
+    }
+
+    /** An older leader knows no suspects, so it counts a failure for each. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void anOlderLeaderCountsADeathButNotAnOrderlyStop(int version) {
+        cluster.speakQueueProtocol(version);
+        cluster.declare(LEADER, "dead", false, Map.of());
+        cluster.declareQuorum(
+                Q,
+                Map.of(
+                        "x-delayed-retry-type", "all",
+                        "x-delayed-retry-min", 600_000,
+                        "x-delivery-limit", 0,
+                        "x-dead-letter-exchange", "",
+                        "x-dead-letter-routing-key", "dead"));
+        fill(3);
+        RecordingClient stopping = connect(THIRD).consume(Q, 0, false);
+        stopping.awaitDeliveries(3);
+        stopping.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
+        stopping.send(new Method.BasicNack(3, true, true));
+
+        RecordingClient dying = connect(THIRD).consume(Q, 0, false);
+        dying.awaitDeliveries(3);
+        dying.peer.hangUp();
+
+        assertThat(drain("dead")).containsExactlyInAnyOrder("0", "1", "2");
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {3, 4})
     void aFetchedMessageStaysWithItsClientAcrossBrokenLanesAndReturnsWhenItsNodeFails(int version) {
