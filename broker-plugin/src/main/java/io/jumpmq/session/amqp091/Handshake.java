@@ -44,7 +44,8 @@ sealed interface Handshake extends ConnectionState {
 
         /** Whether it rejects its prefetched deliveries just before basic.cancel. Other clients return them afterwards. */
         boolean rejectsBeforeCancel() {
-            return "Pika Python Client Library".equals(String.valueOf(properties().get("product")));
+            return "Pika Python Client Library"
+                    .equals(String.valueOf(properties().get("product")));
         }
 
         boolean wants(String capability) {
