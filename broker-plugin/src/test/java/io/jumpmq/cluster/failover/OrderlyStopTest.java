@@ -136,11 +136,11 @@ class OrderlyStopTest extends FailoverScenario {
 
     @Test
     void noMessageOvertakesARejectThatIsHeldBack() {
-        declare("elastic", Map.of());
+        declare("elastic", Map.of("x-bucket-prefetch", 0));
         RecordingClient publisher = connect(LEADER);
         RecordingClient worker = worker(PIKA, "a1");
         worker.send(new Method.BasicReject(1, true));
-        cluster.run(10);
+        cluster.run(30); // The leader has heard from the worker's node, which still holds the reject.
         publish(publisher, "a2", "b1", "c1");
         cluster.run(500);
 
