@@ -120,7 +120,8 @@ class StoreApiTest {
         assertThat(scrape.value("jumpmq_store_flush_seconds_bucket", Map.of("le", "+Inf")))
                 .isEqualTo(flushes);
         assertThat(value(scrape, "jumpmq_store_flush_seconds_sum")).isPositive();
-        assertThat(value(scrape, "rabbitmq_io_sync_ops_total")).isGreaterThanOrEqualTo(flushes);
+        // A flush may end between the reading of two counters, so this one comes from a later scrape.
+        assertThat(value(scrape(), "rabbitmq_io_sync_ops_total")).isGreaterThanOrEqualTo(flushes);
         assertThat(value(scrape, "rabbitmq_io_write_bytes_total")).isGreaterThan(50 * BODY_BYTES);
         assertThat(value(scrape, "rabbitmq_queue_messages_persistent")).isEqualTo(50);
         assertThat(value(scrape, "rabbitmq_queue_messages_persistent_bytes")).isEqualTo(50 * BODY_BYTES);
