@@ -74,7 +74,8 @@
     <proton-j.version>0.35.0</proton-j.version>
     <qpid-jms-client.version>2.7.0</qpid-jms-client.version>
     <rabbitmq-amqp10-client.version>1.1.0</rabbitmq-amqp10-client.version>
-    <roaringbitmap.version>1.6.30</roaringbitmap.version>
+    <!-- In 1.6.30, Roaring64NavigableMap.last() can throw after andNot(), which ends a leader. DifferenceTest shows it. -->
+    <roaringbitmap.version>1.3.0</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
     <smallrye-common.version>2.14.0</smallrye-common.version>
     <undertow.version>2.4.4.Final</undertow.version>

@@ -54,6 +54,17 @@ class DifferenceTest {
         assertThat(Difference.of(leader, follower).surplus()).containsExactly(new Difference.Range(3, BASE + 9));
     }
 
+    @Test
+    void theLastMissingPositionIsKnownWhenALaterEpochLacksNothing() {
+        Inventory leader = Inventory.empty();
+        leader.live().addLong(BASE + 1);
+        leader.live().addLong(BASE + EPOCH);
+        Inventory follower = Inventory.empty();
+        follower.live().add(BASE + EPOCH);
+
+        assertThat(Difference.of(leader, follower).missing().last()).isEqualTo(BASE + 1);
+    }
+
     private static Inventory random(SplittableRandom random) {
         Inventory empty = Inventory.empty();
         Map<Long, Integer> states = new HashMap<>();
