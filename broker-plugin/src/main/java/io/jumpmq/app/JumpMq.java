@@ -168,21 +168,16 @@ public final class JumpMq implements AutoCloseable {
         boolean proxyProtocol;
         final List<byte[]> definitions = new ArrayList<>();
 
-        @Nullable
-        ClusterSettings cluster;
+        @Nullable ClusterSettings cluster;
 
         /** Null unless it is a router. */
-        @Nullable
-        String routerRegion;
+        @Nullable String routerRegion;
 
-        @Nullable
-        Path dataDirectory;
+        @Nullable Path dataDirectory;
 
-        @Nullable
-        Path pluginsDirectory;
+        @Nullable Path pluginsDirectory;
 
-        @Nullable
-        LocalLoginFiles localLogin;
+        @Nullable LocalLoginFiles localLogin;
 
         StoreSettings storeSettings = StoreSettings.DEFAULT;
         Consumer<Throwable> onStoreFailure = failure -> {};

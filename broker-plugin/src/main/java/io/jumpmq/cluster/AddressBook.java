@@ -47,8 +47,7 @@ final class AddressBook {
     }
 
     /** A member at its newest known address; null if it is none. */
-    @Nullable
-    Member member(NodeId node) {
+    @Nullable Member member(NodeId node) {
         Member recorded = cluster.get().member(node);
         return recorded == null ? null : newest(recorded);
     }

@@ -53,6 +53,5 @@ public interface Connection {
     void onClosed();
 
     /** For operators; null when it is not open. */
-    @Nullable
-    ConnectionInfo describe(ConnectionInfo.Socket socket);
+    @Nullable ConnectionInfo describe(ConnectionInfo.Socket socket);
 }

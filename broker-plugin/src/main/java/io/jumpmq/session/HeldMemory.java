@@ -145,8 +145,7 @@ public final class HeldMemory {
     // Both.
 
     /** Reports the usage. Returns why the connection must be closed, if it has grown beyond a pool's hard limit. */
-    @Nullable
-    String report(long newUnwrittenBytes) {
+    @Nullable String report(long newUnwrittenBytes) {
         output.progressed(Math.max(0, unwrittenBytes - newUnwrittenBytes));
         unwrittenBytes = newUnwrittenBytes;
         boolean hasInputGrown = inputBytes() > reportedInputBytes;
@@ -161,8 +160,7 @@ public final class HeldMemory {
     }
 
     /** Called every second. Returns why the connection must be closed, if it has {@linkplain BufferPool.Account#stalls stalled}. */
-    @Nullable
-    String checkProgress() {
+    @Nullable String checkProgress() {
         if (contentBytes == 0) {
             reservedBytes = 0;
         }

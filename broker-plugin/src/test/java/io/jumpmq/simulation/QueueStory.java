@@ -61,8 +61,7 @@ final class QueueStory extends Story {
         final int channel;
         final NavigableMap<Long, Message> held = new TreeMap<>();
 
-        @Nullable
-        Consumer consumer;
+        @Nullable Consumer consumer;
 
         Worker(int channel) {
             this.channel = channel;

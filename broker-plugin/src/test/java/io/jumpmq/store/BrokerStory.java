@@ -145,8 +145,7 @@ final class BrokerStory extends Story {
         /** For so long an alarm may have kept it from its queue, where its time begins. */
         long heldMillis;
 
-        @Nullable
-        Client holder;
+        @Nullable Client holder;
 
         Copy(Kind queue, String name, boolean persistent, long expiresAtMillis) {
             this.queue = queue;
@@ -634,8 +633,7 @@ final class BrokerStory extends Story {
 
         final PublishersOrder firstDeliveries = new PublishersOrder();
 
-        @Nullable
-        Set<Copy> drained;
+        @Nullable Set<Copy> drained;
 
         int emptied;
         int acknowledgements;

@@ -71,8 +71,7 @@ class DiskFaultsTest {
         private Phase phase = Phase.START;
 
         /** When something went wrong first. */
-        @Nullable
-        Phase wrong;
+        @Nullable Phase wrong;
 
         private @Nullable SimulatedNode node;
 

@@ -6,8 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** Receives the catalog's changes, on the catalog's loop. */
 public interface CatalogObserver {
     /** A queue came to be. Answers where to reach it; null: nowhere. */
-    @Nullable
-    QueuePort queueDeclared(QueueRecord queue);
+    @Nullable QueuePort queueDeclared(QueueRecord queue);
 
     /** A queue has a new leader or other replicas. Its port stays the same. */
     void queuePlaced(QueueRecord queue);

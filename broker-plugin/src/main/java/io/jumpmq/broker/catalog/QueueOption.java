@@ -110,8 +110,7 @@ public enum QueueOption {
     }
 
     /** A {@link String}, {@link Long} or {@link Double}; null if the value is absent or invalid. */
-    @Nullable
-    Object parse(@Nullable Object given) {
+    @Nullable Object parse(@Nullable Object given) {
         boolean isTextOrNumber = given instanceof String || given instanceof LongString || given instanceof Number;
         return isTextOrNumber ? valid.parser.apply(String.valueOf(given)) : null;
     }
@@ -121,15 +120,13 @@ public enum QueueOption {
     }
 
     /** Why the argument is invalid; null if it is valid or absent. */
-    @Nullable
-    String fault(FieldTable arguments) {
+    @Nullable String fault(FieldTable arguments) {
         Object given = arguments.get(argument());
         return arguments.has(argument()) && parse(given) == null ? whyInvalid(given) : null;
     }
 
     /** The value in effect: the lower of two integers, else the policy's, the argument's or the queue type's. Null if unset. */
-    @Nullable
-    Object value(FieldTable arguments, EffectivePolicy policy) {
+    @Nullable Object value(FieldTable arguments, EffectivePolicy policy) {
         Object argument = parse(arguments.get(argument()));
         Object ofPolicy = policy.definition().get(key);
         if (argument instanceof Long a && ofPolicy instanceof Long b) {

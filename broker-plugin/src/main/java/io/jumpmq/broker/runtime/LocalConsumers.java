@@ -78,8 +78,7 @@ final class LocalConsumers {
     }
 
     /** Null if it has left. */
-    @Nullable
-    LocalConsumer get(long number) {
+    @Nullable LocalConsumer get(long number) {
         return byNumber.get(number);
     }
 

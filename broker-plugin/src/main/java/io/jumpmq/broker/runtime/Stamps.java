@@ -150,8 +150,7 @@ final class Stamps {
     private @Nullable History last;
 
     /** Null if the origin has not resumed. */
-    @Nullable
-    History of(long origin) {
+    @Nullable History of(long origin) {
         if (last == null || last.origin.id() != origin) {
             last = histories.get(origin);
         }

@@ -74,19 +74,16 @@ public final class CtlCommand extends VerbCommand {
             names = {"-d", "--description"},
             paramLabel = "TEXT",
             description = "The description of a virtual host.")
-    @Nullable
-    String description;
+    @Nullable String description;
 
     @Option(names = "--tags", paramLabel = "TAGS", description = "The tags of a virtual host, separated by commas.")
-    @Nullable
-    String tags;
+    @Nullable String tags;
 
     @Option(
             names = "--default-queue-type",
             paramLabel = "TYPE",
             description = "The default queue type of a virtual host: classic, quorum or elastic.")
-    @Nullable
-    String defaultQueueType;
+    @Nullable String defaultQueueType;
 
     @Option(names = "--pre-hashed-password", description = "The password is a hash that hash_password printed.")
     boolean preHashedPassword;

@@ -76,8 +76,7 @@ final class LiveUniformity {
     }
 
     /** Carries out what is wanted; null: there is nothing to tell. */
-    @Nullable
-    Uniformity run(Console console, double alpha) {
+    @Nullable Uniformity run(Console console, double alpha) {
         if (load == null && !analyze && !reset) {
             throw new UsageException("--exchange requires --load N, --analyze or --reset");
         }

@@ -62,8 +62,7 @@ final class Consumers {
     }
 
     /** Any thread. */
-    @Nullable
-    FailoverConsumer get(long number) {
+    @Nullable FailoverConsumer get(long number) {
         return byNumber.get(number);
     }
 

@@ -91,8 +91,7 @@ final class OriginQueue {
 
     // For the parts.
 
-    @Nullable
-    Attachment attachment() {
+    @Nullable Attachment attachment() {
         return attachment;
     }
 

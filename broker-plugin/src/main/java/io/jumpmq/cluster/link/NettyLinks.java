@@ -291,8 +291,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         return suspicion;
     }
 
-    @Nullable
-    LaneAcceptor acceptor(Service service) {
+    @Nullable LaneAcceptor acceptor(Service service) {
         return acceptors.get(service);
     }
 

@@ -53,8 +53,7 @@ final class LeaderLink {
     }
 
     /** Null if the node is unreachable. */
-    @Nullable
-    OriginLane lane() {
+    @Nullable OriginLane lane() {
         if (!hasTried && peer.isUsed()) {
             connect(); // A client may know of the first queue before this loop has connected.
         }

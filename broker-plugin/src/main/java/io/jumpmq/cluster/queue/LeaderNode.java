@@ -188,14 +188,12 @@ final class LeaderNode {
     }
 
     /** The calling loop's lane, or null if the node is unreachable. */
-    @Nullable
-    OriginLane lane(Loop from) {
+    @Nullable OriginLane lane(Loop from) {
         return links.get(from.index()).lane();
     }
 
     /** As {@link #lane}, but connects even if the node has no queue. For direct replies. */
-    @Nullable
-    OriginLane connected(Loop from) {
+    @Nullable OriginLane connected(Loop from) {
         LeaderLink link = links.get(from.index());
         link.connect();
         return link.lane();
@@ -224,8 +222,7 @@ final class LeaderNode {
         return standby.contains(consumer);
     }
 
-    @Nullable
-    String tag(long consumer) {
+    @Nullable String tag(long consumer) {
         return consumers.get(consumer);
     }
 
@@ -247,8 +244,7 @@ final class LeaderNode {
         return reported.isEmpty() ? backpressure.forwarding().reason() : reported;
     }
 
-    @Nullable
-    RemoteQueue queue(long id) {
+    @Nullable RemoteQueue queue(long id) {
         return queues.get(id);
     }
 

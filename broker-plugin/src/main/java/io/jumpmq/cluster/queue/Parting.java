@@ -31,8 +31,7 @@ final class Parting {
     final List<Delivery> deliveries = new ArrayList<>();
 
     /** Its deliveries return too, by the leader's own record. */
-    @Nullable
-    DeliveryHolder holder;
+    @Nullable DeliveryHolder holder;
 
     Parting(LeaderPort leader) {
         this.leader = leader;

@@ -83,8 +83,7 @@ final class Safety {
     }
 
     /** Ends a commit's records, on all replicas. Returns their mark, or null if none of them is awaited. */
-    @Nullable
-    Mark commit(long nanos) {
+    @Nullable Mark commit(long nanos) {
         awaitsCommit = false;
         leadership.log().saveProgress();
         if (!isMarkDue) {
@@ -161,8 +160,7 @@ final class Safety {
         return bytes;
     }
 
-    @Nullable
-    Mark oldestUnsafe() {
+    @Nullable Mark oldestUnsafe() {
         return unsafe.peek();
     }
 

@@ -34,8 +34,7 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
     }
 
     /** Null: it was fetched. */
-    @Nullable
-    ChannelConsumer consumer() {
+    @Nullable ChannelConsumer consumer() {
         return source instanceof ChannelConsumer consumer ? consumer : null;
     }
 

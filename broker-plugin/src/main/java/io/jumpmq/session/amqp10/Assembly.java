@@ -22,8 +22,7 @@ final class Assembly {
      * @return the message, if that was its last, to be read at once; else null
      * @throws AmqpException CONTENT_TOO_LARGE when it is longer than it may be
      */
-    @Nullable
-    ByteBuf add(Delivery delivery, ByteBuf payload) {
+    @Nullable ByteBuf add(Delivery delivery, ByteBuf payload) {
         if (delivery.isAborted()) {
             abandon();
             return null;

@@ -31,8 +31,7 @@ public interface Backlog {
     boolean isStopped();
 
     /** The first message; null if none is ready, or it is paged out. */
-    @Nullable
-    QueueEntry head();
+    @Nullable QueueEntry head();
 
     /** No ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
     long firstPosition();
@@ -82,8 +81,7 @@ public interface Backlog {
     }
 
     /** Removes a message from any place. Returns null if it is not ready. */
-    @Nullable
-    QueueEntry remove(LogListener.Stored stored);
+    @Nullable QueueEntry remove(LogListener.Stored stored);
 
     /** Visits the messages in memory. */
     void forEachHeld(Consumer<QueueEntry> visitor);

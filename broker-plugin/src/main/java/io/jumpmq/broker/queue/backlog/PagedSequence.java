@@ -143,8 +143,7 @@ public final class PagedSequence {
     }
 
     /** Removes a message from any place. Returns null if this sequence has no such message. */
-    @Nullable
-    QueueEntry remove(LogListener.Stored stored) {
+    @Nullable QueueEntry remove(LogListener.Stored stored) {
         QueueEntry entry = positions.remove(stored.position()) ? removePagedOut(stored) : removeHeld(stored.position());
         if (entry != null) {
             total.add(-1, -entry.bodyBytes());

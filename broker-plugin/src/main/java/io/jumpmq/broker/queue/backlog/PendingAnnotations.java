@@ -65,8 +65,7 @@ public final class PendingAnnotations {
     }
 
     /** Forgets a message, and returns its new header if it had one. */
-    @Nullable
-    MessageHeader remove(long position) {
+    @Nullable MessageHeader remove(long position) {
         Pending pending = byPosition.isEmpty() ? null : byPosition.remove(position);
         if (pending == null) {
             return null;

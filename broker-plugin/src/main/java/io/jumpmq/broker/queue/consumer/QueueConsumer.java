@@ -54,11 +54,9 @@ public final class QueueConsumer {
     // Its place among those that are served in turn: see RoundRobin.
     public RoundRobin.@Nullable Rank rank;
 
-    @Nullable
-    QueueConsumer previous;
+    @Nullable QueueConsumer previous;
 
-    @Nullable
-    QueueConsumer next;
+    @Nullable QueueConsumer next;
 
     boolean inRotation;
 

@@ -32,8 +32,7 @@ public interface Feed {
     long nextDeadline();
 
     /** The consumer to which a new message passes straight through; null if it has to wait. */
-    @Nullable
-    QueueConsumer passThrough(QueueEntry entry);
+    @Nullable QueueConsumer passThrough(QueueEntry entry);
 
     /** Delivers until no consumer can take a message. */
     void deliver(Deliveries deliveries, long nowMillis);
@@ -42,8 +41,7 @@ public interface Feed {
     void followUp(Deliveries deliveries, long nowMillis);
 
     /** Removes the message for a get; null if there is none in memory. */
-    @Nullable
-    QueueEntry fetch(long nowMillis);
+    @Nullable QueueEntry fetch(long nowMillis);
 
     /** See {@code MessageQueue.awaitsLoad}. */
     boolean awaitsLoad(boolean accumulates, long nowMillis);

@@ -99,8 +99,7 @@ public final class UnackedMessages {
     }
 
     /** A message; null: it is not there, or was handed out once more since that attempt. */
-    @Nullable
-    QueueEntry get(long position, int attempt) {
+    @Nullable QueueEntry get(long position, int attempt) {
         int at = find(position);
         return attempts[at] == attempt ? entries[at] : null;
     }
@@ -112,8 +111,7 @@ public final class UnackedMessages {
     }
 
     /** Takes a message out; null as with {@link #get}. */
-    @Nullable
-    QueueEntry take(long position, int attempt) {
+    @Nullable QueueEntry take(long position, int attempt) {
         int at = find(position);
         QueueEntry entry = entries[at];
         if (entry == null || attempts[at] != attempt) {

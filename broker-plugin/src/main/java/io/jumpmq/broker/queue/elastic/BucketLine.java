@@ -19,8 +19,7 @@ final class BucketLine {
     final BucketDemand demand = new BucketDemand();
 
     /** Null unless one of its keys has a line of its own. */
-    @Nullable
-    KeyLines keys;
+    @Nullable KeyLines keys;
 
     // The next three are here so that a message of a healthy key seldom touches other objects.
 
@@ -58,8 +57,7 @@ final class BucketLine {
     long pinnedUntilMillis = Long.MIN_VALUE;
 
     /** Its owner's heap that it is in, while it is deliverable. */
-    @Nullable
-    BucketHeap heap;
+    @Nullable BucketHeap heap;
 
     BucketLine(int number) {
         this.number = number;
@@ -102,15 +100,13 @@ final class BucketLine {
                         .toList();
     }
 
-    @Nullable
-    KeyLine lineOf(long keyHash) {
+    @Nullable KeyLine lineOf(long keyHash) {
         return keys == null ? null : keys.byHash.get(keyHash);
     }
 
     // Unsettled deliveries.
 
-    @Nullable
-    QueueConsumer holder() {
+    @Nullable QueueConsumer holder() {
         return holder;
     }
 

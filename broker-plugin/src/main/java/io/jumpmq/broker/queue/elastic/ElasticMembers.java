@@ -34,8 +34,7 @@ public final class ElasticMembers implements Dispatcher {
     final Roster roster;
 
     /** Null until a consumer asks for them. */
-    @Nullable
-    AssignmentHeaders headers;
+    @Nullable AssignmentHeaders headers;
 
     private final AssignmentNumbers numbers;
     private final Buckets buckets;
@@ -166,8 +165,7 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /** The consumer that is next for the lines of a member or of the pool; null if none has capacity. */
-    @Nullable
-    QueueConsumer withCapacity(ElasticMember owner) {
+    @Nullable QueueConsumer withCapacity(ElasticMember owner) {
         if (owner != buckets.pool) {
             return owner.active != null && hasCapacity(owner.active) ? owner.active : null;
         }
@@ -268,8 +266,7 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /** Null unless it is present. */
-    @Nullable
-    ElasticMember find(String id) {
+    @Nullable ElasticMember find(String id) {
         return byId.get(id);
     }
 

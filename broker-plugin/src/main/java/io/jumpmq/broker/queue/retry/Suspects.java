@@ -49,8 +49,7 @@ public final class Suspects {
         long timeoutAtMillis;
 
         /** Null unless it is out for a trial. */
-        @Nullable
-        QueueConsumer consumer;
+        @Nullable QueueConsumer consumer;
 
         Suspect(long position) {
             this.position = position;
