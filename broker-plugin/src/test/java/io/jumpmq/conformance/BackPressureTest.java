@@ -12,11 +12,15 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -67,7 +71,7 @@ class BackPressureTest {
         }
     }
 
-    /** Memory is counted by bodies and headers, and what leaves it is chosen by bodies. */
+    /** A consumer holds more than the watermark, in bodies or in headers, and then returns all of it at once. */
     @ParameterizedTest
     @CsvSource({"1000, 0", "12, 2000"})
     void whatComesBackLeavesMemoryForTheDiskAndPublishersGoOn(int bodyBytes, int headerBytes, @TempDir Path data)
@@ -75,34 +79,40 @@ class BackPressureTest {
         AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
                 .headers(Map.of("h", "x".repeat(headerBytes)))
                 .build();
+        int batch = 3 * LIMIT_BYTES / (bodyBytes + headerBytes);
         ExecutorService publishing = Executors.newSingleThreadExecutor();
         try (JumpMq broker = JumpMq.builder()
                 .host("127.0.0.1")
                 .port(0)
                 .dataDirectory(data)
                 .messageMemory(LIMIT_BYTES)
+                .connectionMemory(16L * LIMIT_BYTES) // The consumers' reserve then holds a batch with its bodies.
                 .start()) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setUri(broker.uri());
-            Connection publisher = factory.newConnection();
-            List<String> events = blockedEvents(publisher);
             Channel holds = factory.newConnection().createChannel();
             String queue = holds.queueDeclare("q", true, false, false, null).getQueue();
-            holds.basicConsume(queue, false, (tag, delivery) -> {}, tag -> {});
-            Channel publishes = publisher.createChannel();
-            Future<Integer> published = publishing.submit(
-                    () -> { // Its last publish may have to wait for the end of the alarm.
-                        int count = 0;
-                        while (!events.contains("blocked")) {
-                            publishes.basicPublish("", queue, properties, body(count++, bodyBytes));
-                        }
-                        return count;
-                    });
-            Awaitility.await().until(() -> events.contains("blocked"));
-            holds.close();
-            Awaitility.await().until(() -> events.contains("unblocked"));
+            AtomicInteger held = new AtomicInteger();
+            holds.basicConsume(queue, false, (tag, delivery) -> held.incrementAndGet(), tag -> {});
+            Channel publishes = factory.newConnection().createChannel();
+            publishes.confirmSelect();
+            AtomicInteger published = new AtomicInteger();
+            Callable<Boolean> publishBatch = () -> {
+                for (int i = 0; i < batch; i++) {
+                    publishes.basicPublish("", queue, properties, body(published.getAndIncrement(), bodyBytes));
+                }
+                return publishes.waitForConfirms();
+            };
+            assertThat(publishing.submit(publishBatch).get(60, TimeUnit.SECONDS))
+                    .isTrue();
+            Awaitility.await().until(() -> held.get() == batch);
 
-            List<Integer> numbers = new CopyOnWriteArrayList<>();
+            holds.close();
+            Awaitility.await().until(() -> publishes.messageCount(queue) == batch);
+            assertThat(publishing.submit(publishBatch).get(60, TimeUnit.SECONDS))
+                    .isTrue();
+
+            Queue<Integer> numbers = new ConcurrentLinkedQueue<>();
             Channel takes = factory.newConnection().createChannel();
             takes.basicConsume(
                     queue,
@@ -110,9 +120,9 @@ class BackPressureTest {
                     (tag, delivery) ->
                             numbers.add(ByteBuffer.wrap(delivery.getBody()).getInt()),
                     tag -> {});
-            int all = published.get(60, TimeUnit.SECONDS);
-            Awaitility.await().until(() -> numbers.size() == all);
-            assertThat(numbers).isEqualTo(IntStream.range(0, all).boxed().toList());
+            Awaitility.await().until(() -> numbers.size() == 2 * batch);
+            assertThat(List.copyOf(numbers))
+                    .isEqualTo(IntStream.range(0, 2 * batch).boxed().toList());
         } finally {
             publishing.shutdownNow();
         }
