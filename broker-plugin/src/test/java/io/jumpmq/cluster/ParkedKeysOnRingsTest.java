@@ -116,6 +116,35 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
     }
 
     @Test
+    void aNewLeaderWarnsOfThePausedKeysThatHaveLeft() throws IOException {
+        declare(0, ELASTIC, Map.of());
+        act("a", PAUSE, MOVING);
+        act("a", PAUSE, STAYING);
+        run(1_000);
+        bind("b");
+
+        crash();
+        run(1_000);
+
+        assertThat(events(QueueEvent.PausesLeft.class)).containsExactly(new QueueEvent.PausesLeft(RING, 2, 1));
+    }
+
+    @Test
+    void aNewLeaderDoesNotWarnOfAPausedKeyThatHasReturned() throws IOException {
+        declare(0, ELASTIC, Map.of());
+        moveTo("b");
+        moveTo("a");
+        run(1_000);
+        act("a", PAUSE, MOVING);
+        run(1_000);
+
+        crash();
+        run(1_000);
+
+        assertThat(events(QueueEvent.PausesLeft.class)).isEmpty();
+    }
+
+    @Test
     void aPausedKeyThatLeavesAndReturnsStopsTheQueueBetween() throws IOException {
         declare(0, ELASTIC, Map.of());
         act("a", PAUSE, MOVING);

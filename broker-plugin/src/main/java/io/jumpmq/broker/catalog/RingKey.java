@@ -44,6 +44,11 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
         return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
     }
 
+    /** Stands for all keys of a queue. On the catalog's loop. */
+    public static RingKey anyOf(QueueRecord queue) {
+        return new RingKey(OptionalLong.empty(), entrancesOf(queue));
+    }
+
     /** A queue and all exchanges whose bindings lead to it. On the catalog's loop. */
     public static Set<Destination> entrancesOf(QueueRecord queue) {
         Set<Destination> entrances = new HashSet<>(Set.of(queue));

@@ -38,6 +38,7 @@ import io.jumpmq.broker.runtime.QueueMailbox.Hold;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -69,6 +70,9 @@ final class LocalQueue implements QueueLeader {
     private long seen = Long.MAX_VALUE;
 
     private boolean isStarted;
+
+    /** From the end of its recovery until it resigns. */
+    private volatile boolean isServing;
 
     /** @param open opens the log, which answers to the given listener */
     LocalQueue(QueueContext context, QueueRecord queue, Loop loop, Function<LogListener, MessageLog> open) {
@@ -116,6 +120,7 @@ final class LocalQueue implements QueueLeader {
                 && !queue.isElastic()
                 && queue.epoch() == 0) {
             isStarted = true;
+            isServing = true;
             resumptions.start(0);
             mailbox.openUnused();
         } else {
@@ -137,6 +142,10 @@ final class LocalQueue implements QueueLeader {
     private void serve(long firstPosition) {
         if (!mailbox.isClosed()) {
             isStarted = true;
+            isServing = true;
+            if (queue.isElastic() && core.keys().figures().pausedKeys() > 0) {
+                context.queues().pauses().recovered(loop, queue);
+            }
             gate.start();
             resumptions.start(firstPosition);
             mailbox.release(Hold.START);
@@ -186,6 +195,7 @@ final class LocalQueue implements QueueLeader {
     @Override
     public long resign() {
         if (!mailbox.isClosed()) {
+            isServing = false;
             log.stop();
             seen = isStarted ? Math.min(core.noteSeen(), core.nextPosition() - 1) : seen;
             consumers.moved();
@@ -531,6 +541,13 @@ final class LocalQueue implements QueueLeader {
         if (queue.isElastic() || core.unacknowledged() > 0) { // A stale count only postpones the review.
             loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
         }
+    }
+
+    /** See {@link QueueRegistry#pausedKeys}. */
+    OptionalLong pausedKeys() {
+        boolean wasServing = isServing;
+        long count = core.keys().figures().pausedKeys();
+        return wasServing && isServing ? OptionalLong.of(count) : OptionalLong.empty();
     }
 
     /** See {@link QueueRegistry#drainsChanged}. */

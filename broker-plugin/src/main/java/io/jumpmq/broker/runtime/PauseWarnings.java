@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingKey;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueLeader;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Reports the paused keys that a ring change takes from this node's queues, whoever made the change. A pause stays in its
@@ -49,35 +51,68 @@ final class PauseWarnings {
         }
     }
 
+    /** A queue's new leader has recovered pauses. Their keys may have left while no leader could report it. From any loop. */
+    void recovered(Loop from, QueueRecord queue) {
+        from.send(loop, this::lookBack, queue);
+    }
+
     private void look() {
         Map<VirtualHost, List<QueueRecord>> pausing = new LinkedHashMap<>();
         changed.forEach((ring, before) -> {
             RingChange<RingMember> change = new RingChange<>(before, ring.router.state());
-            pausing.computeIfAbsent(ring.vhost, context.queues()::withPausedKeys)
-                    .forEach(queue -> ask(queue, ring, change));
+            pausing.computeIfAbsent(ring.vhost, this::withPausedKeys)
+                    .forEach(queue -> report(queue, ring, key -> key.mayLeave(change)));
         });
         changed.clear();
     }
 
-    private void ask(QueueRecord queue, Ring ring, RingChange<RingMember> change) {
+    private List<QueueRecord> withPausedKeys(VirtualHost vhost) {
+        return vhost.queues().stream()
+                .filter(queue -> context.queues().pausedKeys(queue).orElse(0) > 0)
+                .toList();
+    }
+
+    private void lookBack(QueueRecord queue) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        if (vhost == null) {
+            return;
+        }
+        RingKey anyKey = RingKey.anyOf(queue);
+        for (ExchangeRecord exchange : vhost.exchanges()) {
+            if (exchange.router() instanceof ConsistentHashRouter router) {
+                RingState<RingMember> now = router.state();
+                List<RingChange<RingMember>> changes = router.history().stream()
+                        .map(RingHistory.Entry::change)
+                        .filter(change -> !anyKey.routes(change.before()).isEmpty())
+                        .toList();
+                if (!changes.isEmpty()) {
+                    report(queue, new Ring(vhost, exchange, router), key -> mayHaveLeft(key, changes, now));
+                }
+            }
+        }
+    }
+
+    private static boolean mayHaveLeft(RingKey key, List<RingChange<RingMember>> changes, RingState<RingMember> now) {
+        return (key.hash().isEmpty() || key.routes(now).isEmpty())
+                && changes.stream().anyMatch(key::mayLeave);
+    }
+
+    private void report(QueueRecord queue, Ring ring, Predicate<RingKey> mayHaveLeft) {
         QueueLeader leader = context.queues().localQueue(queue.site().id());
         if (leader == null) {
             return;
         }
         Set<Destination> entrances = RingKey.entrancesOf(queue);
+        long epoch = ring.router.state().epoch();
         leader.keys().paused(loop, reply -> {
             if (reply instanceof QueueReply.Answered<List<byte[]>> paused) {
-                Map<RingKey, Boolean> mayLeave = new LinkedHashMap<>(); // Keys without a hash share one answer.
+                Map<RingKey, Boolean> answers = new LinkedHashMap<>(); // Keys without a hash share one answer.
                 long count = paused.value().stream()
                         .map(key -> RingKey.of(ring.router, queue, entrances, key))
-                        .filter(key -> mayLeave.computeIfAbsent(key, unused -> key.mayLeave(change)))
+                        .filter(key -> answers.computeIfAbsent(key, mayHaveLeft::test))
                         .count();
                 if (count > 0) {
-                    context.queues()
-                            .report(
-                                    queue,
-                                    new QueueEvent.PausesLeft(
-                                            ring.exchange.name(), change.after().epoch(), count));
+                    context.queues().report(queue, new QueueEvent.PausesLeft(ring.exchange.name(), epoch, count));
                 }
             }
         });

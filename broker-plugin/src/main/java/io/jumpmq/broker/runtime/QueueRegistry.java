@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -104,6 +105,10 @@ public final class QueueRegistry {
         pauses.changing(vhost, ring);
     }
 
+    PauseWarnings pauses() {
+        return pauses;
+    }
+
     DrainProbes probes() {
         return probes;
     }
@@ -167,15 +172,10 @@ public final class QueueRegistry {
         return local.containsKey(queue.site().id());
     }
 
-    /** The queues of a virtual host that run on this node and have paused keys. */
-    public List<QueueRecord> withPausedKeys(VirtualHost vhost) {
-        return vhost.queues().stream()
-                .filter(queue -> {
-                    LocalQueue leader =
-                            queue.isElastic() ? local.get(queue.site().id()) : null;
-                    return leader != null && leader.keys().figures().pausedKeys() > 0;
-                })
-                .toList();
+    /** How many paused keys an elastic queue has. Empty unless it runs on this node and has recovered its pauses. */
+    public OptionalLong pausedKeys(QueueRecord queue) {
+        LocalQueue leader = queue.isElastic() ? local.get(queue.site().id()) : null;
+        return leader == null ? OptionalLong.empty() : leader.pausedKeys();
     }
 
     /** How many messages a delayed exchange holds; null unless its holding queue runs on this node. */

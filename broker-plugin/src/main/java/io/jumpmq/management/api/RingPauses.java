@@ -1,6 +1,7 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -16,6 +17,7 @@ import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
@@ -23,12 +25,16 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +49,17 @@ final class RingPauses {
     private static final String CONSENT = "ignore_pauses";
     private static final int MAX_LISTED = 1_000;
 
+    /** In a node's part, the elastic queues for which it has listed all paused keys. */
+    private static final String ANSWERED = "answered";
+
+    /** A queue that has not answered after this time counts as down. */
+    private static final long FAILOVER_MILLIS = 10_000;
+
+    private static final long RETRY_MILLIS = 100;
+
+    /** @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable */
+    private record Survey(List<Map<String, @Nullable Object>> keys, List<QueueRecord> failingOver) {}
+
     private final Node node;
     private final LeaderRequests leaders;
     private final Function<Call, List<ScatterGather.Part>> parts;
@@ -55,10 +72,55 @@ final class RingPauses {
 
     /** All that the reachable nodes have, those left behind first. They still need {@link #hide}. */
     List<Map<String, @Nullable Object>> all(Call call) {
-        return parts.apply(call.withoutQuery().withoutBody()).stream()
-                .flatMap(part -> Listing.maps(part.document()).stream())
-                .sorted(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))))
-                .toList();
+        return survey(call).keys;
+    }
+
+    /** As {@link #all}, but waits for the queues that would lose keys by a change and are failing over. */
+    List<Map<String, @Nullable Object>> before(Call call, RingChange<RingMember> change) {
+        return complete(call, survey(call), change);
+    }
+
+    private List<Map<String, @Nullable Object>> complete(Call call, Survey first, RingChange<RingMember> change) {
+        long deadline = node.clock().nowMillis() + FAILOVER_MILLIS;
+        Survey survey = first;
+        while (losesKeys(survey.failingOver, change) && node.clock().nowMillis() < deadline) {
+            Call.await(new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
+            survey = survey(call);
+        }
+        return survey.keys;
+    }
+
+    private boolean losesKeys(List<QueueRecord> queues, RingChange<RingMember> change) {
+        return !queues.isEmpty()
+                && Call.await(node.broker()
+                                .commands()
+                                .look(unused ->
+                                        queues.stream().map(RingKey::anyOf).toList()))
+                        .stream()
+                        .anyMatch(key -> key.mayLeave(change));
+    }
+
+    private Survey survey(Call call) {
+        List<Map<String, @Nullable Object>> keys = new ArrayList<>();
+        Set<Object> answered = new HashSet<>();
+        for (ScatterGather.Part part : parts.apply(call.withoutQuery().withoutBody())) {
+            Map<String, @Nullable Object> document = Listing.map(part.document());
+            keys.addAll(Listing.maps(document.get(FIELD)));
+            if (document.get(ANSWERED) instanceof List<?> queues) {
+                answered.addAll(queues);
+            }
+        }
+        keys.sort(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))));
+        if (!node.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            return new Survey(keys, List.of()); // An older node never answers.
+        }
+        ReplicaHealth health = new ReplicaHealth(node);
+        return new Survey(
+                keys,
+                call.visibleVhost().queues().stream()
+                        .filter(queue -> queue.isElastic() && !answered.contains(queue.name()))
+                        .filter(health::canBeLed)
+                        .toList());
     }
 
     /** The fields of a ring's document. */
@@ -91,11 +153,14 @@ final class RingPauses {
         if (call.asks(CONSENT) || exchange == null || !exchange.hasRing()) {
             return;
         }
-        List<Map<String, @Nullable Object>> paused = all(call);
-        RingChange<RingMember> change = paused.isEmpty() ? null : rehearse(vhost, exchange.name(), command);
+        Survey survey = survey(call);
+        RingChange<RingMember> change = survey.keys.isEmpty() && survey.failingOver.isEmpty()
+                ? null
+                : rehearse(vhost, exchange.name(), command);
         if (change == null) {
             return;
         }
+        List<Map<String, @Nullable Object>> paused = complete(call, survey, change);
         List<Map<String, @Nullable Object>> moved = RingForecast.of(change, Json.node(Json.text(Map.of(FIELD, paused))))
                 .movedPausedKeys();
         if (!moved.isEmpty()) {
@@ -142,20 +207,25 @@ final class RingPauses {
         VirtualHost vhost = call.visibleVhost();
         ExchangeRecord exchange = vhost.exchange(exchangeOf(call));
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
+        List<String> answered = new ArrayList<>();
         if (exchange != null && exchange.router() instanceof ConsistentHashRouter ring) {
-            for (QueueRecord queue : node.broker().queues().withPausedKeys(vhost)) {
-                addKeys(all, ring, queue);
+            for (QueueRecord queue : vhost.queues()) {
+                OptionalLong count = node.broker().queues().pausedKeys(queue);
+                if (count.isPresent() && (count.getAsLong() == 0 || addKeys(all, ring, queue))) {
+                    answered.add(queue.name());
+                }
             }
         }
-        return Answer.of(all);
+        return Answer.of(Map.of(FIELD, all, ANSWERED, answered));
     }
 
-    private void addKeys(List<Map<String, @Nullable Object>> all, ConsistentHashRouter ring, QueueRecord queue) {
+    /** Returns whether the queue has answered. */
+    private boolean addKeys(List<Map<String, @Nullable Object>> all, ConsistentHashRouter ring, QueueRecord queue) {
         List<byte[]> keys;
         try {
             keys = leaders.ask(queue, (leader, loop, reply) -> leader.keys().paused(loop, reply));
         } catch (HttpError | QueueUnreachableException e) {
-            return; // The queue has just moved or been deleted, which must not fail the requests about its ring.
+            return false; // The queue has just moved or been deleted, which must not fail the requests about its ring.
         }
         Set<Destination> entrances = Call.await(node.broker().commands().look(unused -> RingKey.entrancesOf(queue)));
         RingState<RingMember> now = ring.state();
@@ -180,6 +250,7 @@ final class RingPauses {
                 all.add(map);
             }
         }
+        return true;
     }
 
     /** Where the ring sends a key now. Without its hash, these are the destinations that lead to its queue. */

@@ -229,7 +229,7 @@ final class RingResources {
 
     private Answer preview(Call call, RingChange<RingMember> change) {
         RingMemory.reserveFlows(call, change);
-        return Answer.of(status.change(call, change));
+        return Answer.of(status.change(call, change, pauses.before(call, change)));
     }
 
     private static Answer export(Call call) {
@@ -325,7 +325,7 @@ final class RingResources {
         if (call.awaitsAll()) {
             call.awaitAll();
         }
-        Map<String, @Nullable Object> document = status.change(call, change);
+        Map<String, @Nullable Object> document = status.change(call, change, pauses.all(call));
         document.putAll(RingAgreement.of(views.apply(call.withoutBody())));
         return Answer.of(document);
     }

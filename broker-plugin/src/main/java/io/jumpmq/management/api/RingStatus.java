@@ -114,13 +114,14 @@ final class RingStatus {
     }
 
     /** A change, with what it does to the ring's traffic. Only an ordered ring's forecast needs the backlogs. */
-    Map<String, @Nullable Object> change(Call call, RingChange<RingMember> change) {
+    Map<String, @Nullable Object> change(
+            Call call, RingChange<RingMember> change, List<Map<String, @Nullable Object>> pausedKeys) {
         Call plain = call.withoutQuery().withoutBody();
         RingState<RingMember> before = change.before();
         Map<String, @Nullable Object> status = RingOrderResources.ordering(call) == null
                 ? keys(new RingTraffic(counts.apply(plain), before), before)
                 : withKeys(call, before);
-        status.put(RingPauses.FIELD, pauses.all(call));
+        status.put(RingPauses.FIELD, pausedKeys);
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
         map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document());
         RingPauses.hide(call, Listing.maps(map.get("moved_paused_keys")));

@@ -96,6 +96,13 @@ public final class ReplicaHealth {
         return !set.hasLeader() || !serves(set, set.leader().node());
     }
 
+    /** Whether enough replicas are reachable for the queue to have a leader, now or after a failover. */
+    public boolean canBeLed(QueueRecord queue) {
+        ReplicaSet set = replicas(queue);
+        List<NodeId> online = set.nodes().stream().filter(this::isOnline).toList();
+        return online.size() >= set.minimum() && online.stream().anyMatch(set::isComplete);
+    }
+
     /** Whether a queue of either type serves no clients. */
     public boolean isDown(QueueRecord queue) {
         return isLeaderless(queue) || isBelowMinimum(queue);
