@@ -1039,7 +1039,8 @@ const scenarios = {
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
-    await page.locator('.banner', {hasText: /More consumers will not help.*The key <b>acme/}).waitFor();
+    await page.locator('.scroll[aria-label="Hot keys"] tbody tr', {hasText: '<b>acme'}).waitFor();
+    assert.strictEqual(await page.locator('.banner', {hasText: 'will not help'}).count(), 0, 'only the verdict gives advice');
     assert.match((await rows('Hot keys'))[0], /^<b>acme\s+worker-/);
     assert.strictEqual((await rows('Members')).filter(row => /6\d\.\d %\s+\/ 25\.0 %/.test(row)).length, 1);
     await page.screenshot({path: path.join(shots, 'hot-keys.png'), fullPage: true});

@@ -50,7 +50,9 @@ class HotKeysApiTest {
             JsonNode busiest = all.path("members").get(owner.equals("a") ? 0 : 1);
             assertThat(busiest.path("load").asDouble()).isCloseTo(0.9, within(0.03));
             assertThat(busiest.path("target_load").asDouble()).isEqualTo(0.5);
-            assertThat(run("members QUEUE").out()).contains("'acme' alone exceeds a member's share");
+            assertThat(run("members QUEUE").out())
+                    .contains("'acme' alone exceeds a member's share")
+                    .doesNotContain("will not help");
             assertThat(run("preview QUEUE --remove " + other).out()).doesNotContain("acme");
 
             CommandLineRun set = run("set QUEUE --ask-above 60 " + other + "=10000");

@@ -89,9 +89,8 @@ final class ElasticReport {
                         name("owner", "owner"))
                 + keys.valueStream()
                         .filter(key -> key.path("exceeds_share").asBoolean())
-                        .map(key ->
-                                "WARNING: the key '" + printable(key.path("key").asText())
-                                        + "' alone exceeds a member's share. More consumers will not help it.\n")
+                        .map(key -> "The key '" + printable(key.path("key").asText())
+                                + "' alone exceeds a member's share.\n")
                         .collect(Collectors.joining());
     }
 

@@ -32,13 +32,25 @@ final class VerdictDocument {
     private static String summary(Verdict verdict, ElasticSnapshot now) {
         return switch (verdict.kind()) {
             case KEEPS_UP -> "The queue keeps up.";
-            case HOT_KEY -> hotKey(verdict, now) + " is too hot for member '" + verdict.member() + "'.";
-            case SLOW_MEMBER -> "Member '" + verdict.member() + "' is too slow for its keys.";
+            case HOT_KEY -> hotKey(verdict, now) + " is too hot for member " + member(verdict, now) + ".";
+            case SLOW_MEMBER -> "Member " + member(verdict, now) + " is too slow for its keys.";
+            case BUSY_MEMBER -> "Member " + member(verdict, now) + " has a backlog, but is not slow.";
             case STUCK_KEYS -> "Some keys are stuck.";
             case NEEDS_CONSUMERS ->
                 "The queue needs about " + verdict.neededConsumers()
                         + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
         };
+    }
+
+    /** A generated id means nothing to an operator. The leader knows the consumer's tag, but not its connection. */
+    private static String member(Verdict verdict, ElasticSnapshot now) {
+        return "'" + verdict.member() + "'"
+                + now.members().stream()
+                        .filter(member -> member.id().equals(verdict.member()) && !member.named())
+                        .flatMap(member -> member.consumerTags().stream())
+                        .findFirst()
+                        .map(tag -> " (consumer tag '" + tag + "')")
+                        .orElse("");
     }
 
     /** The key has no name until the sample has found it, or if the user may not read it. */
@@ -59,6 +71,7 @@ final class VerdictDocument {
             case KEEPS_UP -> "";
             case HOT_KEY -> lag + "A key is never split: use a finer key or a faster consumer" + useAuto + ".";
             case SLOW_MEMBER -> lag + "Check its consumer" + useAuto + ".";
+            case BUSY_MEMBER -> lag + "Wait for it to catch up" + useAuto + ".";
             case STUCK_KEYS -> "The other keys keep up. 'jumpmq queues stuck' lists the stuck ones.";
             case NEEDS_CONSUMERS -> lag + "Add consumers, or make them faster.";
         };

@@ -35,11 +35,12 @@ function asRing({ members, bucket_count }) {
 }
 
 /** A leader of an earlier release gives no verdict. */
-function verdictBanner({ verdict }) {
+function verdictBanner({ verdict }, connection) {
     if (verdict?.kind === "keeps_up") {
         return h("p", { class: "banner", "data-key": "verdict" }, verdict.summary);
     }
-    return verdict && warning("verdict", h("bdi", null, verdict.summary), verdict.advice);
+    const where = connection ? [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."] : [];
+    return verdict && warning("verdict", h("bdi", null, verdict.summary), verdict.advice, ...where);
 }
 
 function skewWarning({ skewed, hash_on, messages_without_key }) {
@@ -50,21 +51,6 @@ function skewWarning({ skewed, hash_on, messages_without_key }) {
             "Nearly all messages fall into one bucket.",
             `One consumer gets them all, however many there are. The key is the ${hash_on}`,
             messages_without_key > 0 ? `, and ${counted(messages_without_key, "message")} had none.` : ": check that publishers vary it.",
-        )
-    );
-}
-
-function hotKeyWarning({ hot_keys }) {
-    const hot = hot_keys.find(key => key.exceeds_share);
-    return (
-        hot &&
-        warning(
-            "hot-key",
-            "More consumers will not help.",
-            "The key ",
-            h("bdi", null, keyName(hot)),
-            ` alone has ${percent(hot.share)} of the messages, more than a member’s share, and a key is never split.`,
-            " Use a finer key or a faster consumer.",
         )
     );
 }
@@ -111,10 +97,11 @@ export class ElasticMembers {
         if (!this.element.hasChildNodes()) {
             this.element.append(...this.#cards);
         }
+        const cause = this.#queue.members.find(member => member.id === this.#queue.verdict?.member);
         patch(
             this.banner,
-            verdictBanner(this.#queue),
-            skewWarning(this.#queue) || hotKeyWarning(this.#queue),
+            verdictBanner(this.#queue, cause && this.#connection(cause)),
+            skewWarning(this.#queue),
             this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text)),
         );
         this.#shares.hidden = this.#queue.balance === "free";
@@ -146,13 +133,17 @@ export class ElasticMembers {
         return id === null ? "–" : [swatch(this.#tones.of(keyOfMember(id))), h("bdi", null, id)];
     }
 
-    /** Its name, as a link to its active consumer's connection if tag and id identify that. */
-    #link({ id, named, consumer_tags }) {
+    /** The name of its active consumer's connection, if tag and id identify that. */
+    #connection({ id, named, consumer_tags }) {
         const [consumer, other] = this.#consumers.filter(
             one => one.consumer_tag === consumer_tags[0] && (!named || String(one.arguments?.["x-member-id"]) === id),
         );
-        const connection = !other && consumer?.channel_details?.connection_name;
-        return connection ? h("a", { href: href("connections", connection) }, this.#name(id)) : this.#name(id);
+        return !other && consumer?.channel_details?.connection_name;
+    }
+
+    #link(member) {
+        const connection = this.#connection(member);
+        return connection ? h("a", { href: href("connections", connection) }, this.#name(member.id)) : this.#name(member.id);
     }
 
     #drawFigure() {

@@ -3,7 +3,9 @@ package io.jumpmq.broker.queue.elastic;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +23,24 @@ final class Diagnosis {
     /** A key is to blame from this share of its member's capacity. */
     private static final double HOT = 0.5;
 
+    /** A member that works on a single bucket waits for each round trip, and may seem so many times slower than it is. */
+    private static final double ROUND_TRIPS = 4;
+
     private final LagMeter.Round round;
+    private final List<MemberLag> lagging;
+
+    /** The lagging members that have a hot key, with its bucket. */
+    private final Map<MemberLag, BucketLine> hot = new HashMap<>();
 
     private Diagnosis(LagMeter.Round round) {
         this.round = round;
+        this.lagging = round.members().stream().filter(this::lags).toList();
+        for (MemberLag lag : lagging) {
+            BucketLine line = hotBucket(lag);
+            if (line != null) {
+                hot.put(lag, line);
+            }
+        }
     }
 
     static Verdict of(LagMeter.Round round) {
@@ -34,55 +50,80 @@ final class Diagnosis {
     private Verdict verdict() {
         int members = round.members().size();
         int needed = neededConsumers();
-        List<MemberLag> behind = round.members().stream().filter(this::lags).toList();
-        boolean isUnserved = lags(round.unowned());
         if (members == 0) {
             return verdict(needed > 0 ? Kind.NEEDS_CONSUMERS : Kind.KEEPS_UP, needed, null, -1);
-        } else if (behind.isEmpty() && !isUnserved) {
+        } else if (lagging.isEmpty() && !lags(round.unowned())) {
             // Thread pools may have more capacity than they show, so only a lag is a reason to add consumers.
             return verdict(Kind.KEEPS_UP, Math.min(needed, members), null, -1);
         }
-        MemberLag worst = behind.stream()
+        MemberLag worst = lagging.stream()
                 .max(Comparator.comparing((MemberLag lag) -> lag.isStalled).thenComparingLong(lag -> lag.millis))
                 .orElse(null);
         if (worst != null && worst.isStalled) {
             return verdict(Kind.SLOW_MEMBER, Math.min(needed, members + 1), worst, -1);
-        } else if (worst == null
-                || ((isUnserved || 2 * behind.size() > members) && needed > members && !dominates(worst))) {
+        } else if (worst == null || (needed > members && lagsWidely()) || hotKeysLeaveTooFewMembers()) {
             int more = Math.min(Math.max(needed, members + 1), round.bucketsWithWork());
             return verdict(Kind.NEEDS_CONSUMERS, more, null, -1);
         }
-        BucketLine oldest = worst.oldestLine;
-        int atMost = 2 * behind.size() > members ? needed : Math.min(needed, members + behind.size());
-        return oldest != null && isHot(worst)
-                ? verdict(Kind.HOT_KEY, atMost, worst, oldest.number)
-                : verdict(Kind.SLOW_MEMBER, atMost, worst, -1);
+        // A further consumer can relieve a member only if its lag does not come from a hot key.
+        int atMost = Math.min(needed, members + lagging.size() - hot.size());
+        BucketLine line = hot.get(worst);
+        return line != null
+                ? verdict(Kind.HOT_KEY, atMost, worst, line.number)
+                : verdict(worst.member.isSlow ? Kind.SLOW_MEMBER : Kind.BUSY_MEMBER, atMost, worst, -1);
     }
 
     private boolean lags(MemberLag lag) {
         return lag.isStalled || lag.millis > LASTING * round.toleranceMillis();
     }
 
-    /** Whether the member's oldest message is in a bucket that would be too much, or nearly so, for a typical member. */
-    private boolean isHot(MemberLag lag) {
-        BucketLine line = lag.oldestLine;
-        if (line == null || round.capacity() == 0) {
-            return false;
+    /** Whether buckets wait for any member, or most members lag with more than a hot key. */
+    private boolean lagsWidely() {
+        long count = lagging.stream()
+                .filter(lag -> !hot.containsKey(lag) || lag.isWidelyBehind)
+                .count();
+        return lags(round.unowned()) || 2 * count > round.members().size();
+    }
+
+    /** Whether most members without a hot key are behind too. The average rates show that only much later. */
+    private boolean hotKeysLeaveTooFewMembers() {
+        int members = round.members().size();
+        long behind = round.members().stream()
+                .filter(lag -> lag.isBehind && !hot.containsKey(lag))
+                .count();
+        return !hot.isEmpty() && 2 * behind > members - hot.size() && round.bucketsWithWork() > members;
+    }
+
+    /** The bucket that is to blame for a member's lag, if there is one. */
+    private @Nullable BucketLine hotBucket(MemberLag lag) {
+        BucketLine oldest = lag.oldestLine;
+        if (oldest == null || round.capacity() == 0) {
+            return null;
         }
+        BucketLine longest = lag.lines.stream()
+                .max(Comparator.comparingDouble(line -> line.demand.backlog()))
+                .orElse(oldest);
+        if (hasTheBacklog(longest, lag)) {
+            return longest;
+        }
+        return bringsTooMuch(oldest, lag) ? oldest : null;
+    }
+
+    /** Whether most of the member's backlog is in this bucket, and the member's speed does not explain that. */
+    private boolean hasTheBacklog(BucketLine line, MemberLag lag) {
+        double total =
+                lag.lines.stream().mapToDouble(each -> each.demand.backlog()).sum();
+        return line.demand.backlog() > total / 2
+                && (!lag.member.isSlow || (!lag.isWidelyBehind && ROUND_TRIPS * lag.capacity > round.capacity()));
+    }
+
+    /** Whether the bucket would be too much, or nearly so, for a typical member. */
+    private boolean bringsTooMuch(BucketLine line, MemberLag lag) {
         double demand = demandOf(line);
         double others = lag.lines.stream().mapToDouble(this::demandOf).sum() - demand;
         return lag.member.isSlow
                 ? demand >= round.capacity() || (others < demand / 10 && demand >= HOT * round.capacity())
                 : demand >= HOT * lag.capacity && demand >= others / 2;
-    }
-
-    /** Whether the member has a hot key that brings most of the queue's work. */
-    private boolean dominates(MemberLag lag) {
-        BucketLine line = lag.oldestLine;
-        double total = all().flatMap(each -> each.lines.stream())
-                .mapToDouble(this::demandOf)
-                .sum();
-        return line != null && isHot(lag) && demandOf(line) > total / 2;
     }
 
     private double demandOf(BucketLine line) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param neededConsumers about how many consumers of the typical speed the queue needs. Parked keys do not count, and
  *     it never exceeds the buckets with work
  * @param lagMillis the age of the oldest message that waits for a consumer, in the queue or in a prefetch
- * @param member the member that is slow or has the hot key; else null
+ * @param member the member that is slow, is busy or has the hot key; else null
  * @param bucket the bucket of the hot key; else -1
  */
 public record Verdict(
@@ -24,10 +24,12 @@ public record Verdict(
     /** The possible verdicts. */
     public enum Kind {
         KEEPS_UP,
-        /** One bucket brings more work than its member can do. */
+        /** One bucket brings more work than its member can do, or still has the backlog from that. */
         HOT_KEY,
-        /** One member is behind, although the members together could keep up. */
+        /** One member is behind, and is stalled or clearly slower than the others. */
         SLOW_MEMBER,
+        /** One member is behind with several keys, and is no slower than the others. */
+        BUSY_MEMBER,
         /** The members keep up, but some keys fail, are paused or stay unacknowledged. */
         STUCK_KEYS,
         NEEDS_CONSUMERS;
