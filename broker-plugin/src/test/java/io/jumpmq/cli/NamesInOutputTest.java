@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.management.Api;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -17,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Names stay text on a terminal, and stay distinguishable. */
 class NamesInOutputTest {
-    private static final String NAME = "red\u001b[31m\u009b2J\u007f\u0007";
-    private static final String CONTROL = "[\\p{Cc}&&[^\\t\\n]]";
+    private static final String NAME = "red\u001b[31m\u009b2J\u007f\u0007\u202e";
+    private static final String CONTROL = "[\\p{Cc}\\p{Cf}&&[^\\t\\n]]";
 
     @Test
     void noCommandPrintsAControlCharacter() {
@@ -50,6 +51,16 @@ class NamesInOutputTest {
             assertThat(export).doesNotContainPattern(CONTROL);
             assertThat(Api.json(export).at("/queues/0/name").asText()).isEqualTo(NAME);
         }
+    }
+
+    @Test
+    void bidirectionalControlsAreEscapedButJoinersPass() {
+        for (String hex : "061c 200e 200f 202a 202b 202c 202d 202e 2066 2067 2068 2069".split(" ", -1)) {
+            assertThat(InertWriter.escape(Character.toString(Integer.parseInt(hex, 16))))
+                    .isEqualTo("\\u" + hex);
+        }
+        String joined = "👩\u200d💻 a\u200cb";
+        assertThat(InertWriter.escape(joined)).isEqualTo(joined);
     }
 
     @Test

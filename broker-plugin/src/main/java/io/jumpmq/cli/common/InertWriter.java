@@ -8,10 +8,12 @@ import java.util.regex.Pattern;
 
 /**
  * Escapes the control characters that a terminal would obey, so that a name cannot move the cursor or change the
- * screen. Tabs and line ends pass. The escapes are JSON's, so a JSON document keeps its values.
+ * screen, and Unicode's bidirectional controls, so that it cannot reorder a line. Tabs, line ends and the joiners that
+ * emoji and some scripts need pass. The escapes are JSON's, so a JSON document keeps its values.
  */
 public final class InertWriter extends Writer {
-    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\n\\r]]|\\r(?!\\n)");
+    private static final String BIDI_CONTROL = "[\\x{61c}\\x{200e}\\x{200f}\\x{202a}-\\x{202e}\\x{2066}-\\x{2069}]";
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\n\\r]]|\\r(?!\\n)|" + BIDI_CONTROL);
 
     private final Writer target;
 

@@ -1,6 +1,7 @@
 package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.ring.Movement;
@@ -130,9 +131,12 @@ public final class RingReport {
         return share.isNumber() ? percent(share.asDouble()) : "-";
     }
 
-    /** Keeps a name on its line and in its column: each control character becomes one visible character. */
+    /**
+     * Keeps a name on its line and in its column: each control character becomes one visible character, and bidirectional
+     * controls are escaped before the column is measured.
+     */
     static String printable(String text) {
-        return text.replaceAll("\\p{Cc}", "\uFFFD");
+        return InertWriter.escape(text.replaceAll("\\p{Cc}", "\uFFFD"));
     }
 
     static String plan(String title, RingPlan<String> plan, MovedTraffic traffic, Format format) {
