@@ -118,7 +118,7 @@ final class DefinitionExport {
                     .forEach(queue -> queues.add(queue(queue)));
             for (ExchangeRecord exchange : sorted(vhost.exchanges(), ExchangeRecord::name)) {
                 if (!exchange.name().isEmpty() && !exchange.name().startsWith("amq.")) {
-                    exchanges.add(Documents.exchange(exchange));
+                    exchanges.add(EncodedArguments.addTo(Documents.exchange(exchange), exchange.arguments()));
                 }
                 if (exchange.router() instanceof ConsistentHashRouter router) {
                     ring(exchange, router.state()).ifPresent(rings::add);
@@ -127,7 +127,7 @@ final class DefinitionExport {
             catalog.bindings(vhost).stream()
                     .filter(binding -> binding.kind() == DestinationKind.EXCHANGE
                             || !vhost.requireQueue(binding.destination()).isExclusive())
-                    .forEach(binding -> bindings.add(BindingResources.definition(binding)));
+                    .forEach(binding -> bindings.add(EncodedArguments.addTo(BindingResources.definition(binding), binding.arguments())));
         }
         all.put("parameters", parameters);
         all.put("policies", policies);
@@ -138,7 +138,7 @@ final class DefinitionExport {
     }
 
     private static Map<String, @Nullable Object> queue(QueueRecord queue) {
-        Map<String, @Nullable Object> map = Documents.queue(queue);
+        Map<String, @Nullable Object> map = EncodedArguments.addTo(Documents.queue(queue), queue.arguments());
         if (!queue.memberWeights().isEmpty()) {
             map.put("member_weights", MemberWeight.valuesOf(queue));
         }

@@ -168,6 +168,10 @@ final class DefinitionImport {
             return ObjectNames.resolve(node.broker().catalog(), vhost(), object);
         }
 
+        FieldTable arguments() {
+            return EncodedArguments.read(fields, this::warn);
+        }
+
         void add(Command... carriedOut) {
             for (Command command : carriedOut) {
                 commands.add(stageOf(section, command), place, command);
@@ -354,7 +358,7 @@ final class DefinitionImport {
     /** A queue is of the type that the file says; what virtual hosts have for a default is for those who say nothing. */
     private void addQueue(Element element, Fields fields) {
         String name = element.objectName("name");
-        FieldTable arguments = fields.table("arguments");
+        FieldTable arguments = element.arguments();
         String type = fields.text("type", "");
         if (type.equals("stream") || "stream".equals(arguments.text(QUEUE_TYPE))) {
             skipped.add(List.of(element.vhost(), "queue", name));
@@ -412,7 +416,7 @@ final class DefinitionImport {
                     + alternativeTo(routingType));
             return;
         }
-        FieldTable arguments = fields.table("arguments");
+        FieldTable arguments = element.arguments();
         if (routingType.equals(ConsistentHashExchange.NAME)) {
             arguments = withoutInvalid(element, arguments, RingOrdering.faults(arguments));
         }
@@ -456,7 +460,7 @@ final class DefinitionImport {
                     type.equals("queue") ? DestinationKind.QUEUE : DestinationKind.EXCHANGE,
                     destination,
                     fields.text("routing_key", ""),
-                    fields.table("arguments"),
+                    element.arguments(),
                     node.broker().operator()));
         }
     }

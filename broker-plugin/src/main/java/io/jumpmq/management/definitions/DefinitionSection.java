@@ -18,9 +18,9 @@ enum DefinitionSection {
     GLOBAL_PARAMETERS("global parameter", "name", "", "value"),
     PARAMETERS("parameter", "name", "component", "value"),
     POLICIES("policy", "name", "pattern definition", "apply-to priority"),
-    QUEUES("queue", "name", "", "type durable auto_delete arguments member_weights"),
-    EXCHANGES("exchange", "name", "type", "durable auto_delete internal arguments"),
-    BINDINGS("binding", "destination", "source", "destination_type routing_key arguments"),
+    QUEUES("queue", "name", "", "type durable auto_delete arguments encoded_arguments member_weights"),
+    EXCHANGES("exchange", "name", "type", "durable auto_delete internal arguments encoded_arguments"),
+    BINDINGS("binding", "destination", "source", "destination_type routing_key arguments encoded_arguments"),
     RINGS("ring", "exchange", "", "");
 
     private final String noun;

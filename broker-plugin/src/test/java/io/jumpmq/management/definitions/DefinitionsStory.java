@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.impl.LongStringHelper;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.management.Api;
 import io.jumpmq.simulation.Story;
@@ -94,14 +95,20 @@ final class DefinitionsStory extends Story {
             "'alternate-exchange':'e3'");
 
     /** Values that AMQP has and JSON lacks. */
-    private static final List<Object> AMQP_VALUES = List.of(
+    static final List<Object> AMQP_VALUES = List.of(
             (byte) 1,
             (short) 2,
             1.5f,
             Double.NaN,
             new BigDecimal("1.50"),
             new byte[] {-1, 0},
-            Date.from(Instant.EPOCH));
+            Date.from(Instant.EPOCH),
+            0.1f,
+            -0.0,
+            Double.NEGATIVE_INFINITY,
+            LongStringHelper.asLongString(new byte[] {'a', -1}),
+            List.of(1, 2L),
+            Map.of("inner", List.of(new byte[] {1}, "text")));
 
     DefinitionsStory(long seed) {
         super(seed);
@@ -137,7 +144,7 @@ final class DefinitionsStory extends Story {
         }
     }
 
-    private static Connection connect(JumpMq broker) throws IOException {
+    static Connection connect(JumpMq broker) throws IOException {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost("127.0.0.1");
         factory.setPort(broker.port());
@@ -370,6 +377,7 @@ final class DefinitionsStory extends Story {
             String queue = channel.queueDeclare("", true, isExclusive, false, arguments)
                     .getQueue();
             channel.queueBind(queue, source, "1", arguments);
+            channel.exchangeDeclare("typed" + random.nextInt(1_000), "headers", true, false, arguments);
             counts.add("amqp");
         } catch (IOException refused) {
             trace("refused: " + refused.getCause());

@@ -3,10 +3,14 @@ package io.jumpmq.management.definitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.management.Api;
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -82,6 +86,96 @@ class ExportImportTest {
                     .json();
             assertThat(report.path("warnings").toString()).contains("x-deduplication-window", "x-ordered");
             assertThat(api.get("queues/%2f/q").json().path("arguments")).isEqualTo(Api.json("{\"x-max-length\":5}"));
+        }
+    }
+
+    /** An export with a queue, an exchange and a binding between them, all named q and with these arguments. */
+    private static String exportWith(JumpMq broker, Map<String, Object> arguments) throws Exception {
+        try (Connection connection = DefinitionsStory.connect(broker)) {
+            Channel channel = connection.createChannel();
+            channel.queueDelete("q");
+            channel.exchangeDelete("q");
+            channel.queueDeclare("q", true, false, false, arguments);
+            channel.exchangeDeclare("q", "headers", true, false, arguments);
+            channel.queueBind("q", "q", "", arguments);
+            return Api.of(broker).get("definitions/%2f").text();
+        }
+    }
+
+    /** Replaces the objects of {@link #exportWith} by those of an export, and returns the report. */
+    private static String importAnew(JumpMq broker, String export) {
+        Api api = Api.of(broker);
+        api.delete("queues/%2f/q").expect(204);
+        api.delete("exchanges/%2f/q").expect(204);
+        return api.post("definitions/%2f?report=true", export).expect(200).text();
+    }
+
+    private static boolean matches(JumpMq broker, Map<String, Object> headers) throws Exception {
+        try (Connection connection = DefinitionsStory.connect(broker)) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.basicPublish(
+                    "q", "", new AMQP.BasicProperties.Builder().headers(headers).build(), new byte[0]);
+            channel.waitForConfirmsOrDie(30_000);
+            return channel.basicGet("q", true) != null;
+        }
+    }
+
+    @Test
+    void valuesThatJsonCannotExpressKeepTheirType() throws Exception {
+        try (JumpMq broker = start();
+                Connection connection = DefinitionsStory.connect(broker)) {
+            Channel channel = connection.createChannel();
+            for (Object value : DefinitionsStory.AMQP_VALUES) {
+                Map<String, Object> arguments = Map.of("own", value, "plain", "text");
+                String export = exportWith(broker, arguments);
+                boolean matched = matches(broker, arguments);
+
+                assertThat(importAnew(broker, export)).doesNotContain("encoded_arguments");
+
+                assertThat(matches(broker, arguments)).as(export).isEqualTo(matched);
+                channel.queueBind("q", "q", "", arguments); // The same binding, so it adds none.
+                assertThat(Api.of(broker).get("definitions/%2f").json()).isEqualTo(Api.json(export));
+            }
+        }
+    }
+
+    @Test
+    void onlyValuesThatJsonWouldChangeAreEncoded() throws Exception {
+        try (JumpMq broker = start()) {
+            assertThat(exportWith(broker, Map.of("a", 1, "b", "é", "c", 0.5, "d", List.of(1L, true, Map.of("e", 2)))))
+                    .doesNotContain("encoded_arguments");
+            JsonNode export = Api.json(exportWith(broker, Map.of("b", new byte[] {-1, 0})));
+            for (String section : List.of("queues", "exchanges", "bindings")) {
+                assertThat(export.at("/" + section + "/0/arguments/b").asText()).isEqualTo("/wA=");
+                assertThat(export.at("/" + section + "/0/encoded_arguments").asText())
+                        .isEqualTo("AAAACQFieAAAAAL/AA==");
+            }
+        }
+    }
+
+    @Test
+    void anEditedArgumentReplacesItsEncodedValueAndLeavesTheOthers() throws Exception {
+        byte[] kept = {1};
+        try (JumpMq broker = start()) {
+            String export = exportWith(broker, Map.of("edited", new byte[] {-1, 0}, "kept", kept));
+
+            assertThat(importAnew(broker, export.replace("\"/wA=\"", "\"new\""))).contains("the argument edited differs from its value in encoded_arguments");
+            assertThat(matches(broker, Map.of("edited", "new", "kept", kept))).isTrue();
+
+            assertThat(importAnew(broker, export.replace("\"edited\":\"/wA=\"", "\"added\":1"))).doesNotContain("encoded_arguments");
+            assertThat(matches(broker, Map.of("added", 1, "kept", kept))).isTrue();
+        }
+    }
+
+    @Test
+    void malformedEncodedArgumentsAreRefused() {
+        try (JumpMq broker = start()) {
+            for (String encoded : List.of("", "?", "AAAACQFi", "AAAAAAA=", "AAAAAwFiPw==")) {
+                String file = "{\"queues\":[{\"name\":\"q\",\"encoded_arguments\":\"" + encoded + "\"}]}";
+                assertThat(Api.of(broker).post("definitions/%2f", file).expect(400).text())
+                        .contains("queues[0] ('q'): encoded_arguments must be");
+            }
         }
     }
 
