@@ -1,8 +1,8 @@
 package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;

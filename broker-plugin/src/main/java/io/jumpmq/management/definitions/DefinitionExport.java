@@ -127,7 +127,8 @@ final class DefinitionExport {
             catalog.bindings(vhost).stream()
                     .filter(binding -> binding.kind() == DestinationKind.EXCHANGE
                             || !vhost.requireQueue(binding.destination()).isExclusive())
-                    .forEach(binding -> bindings.add(EncodedArguments.addTo(BindingResources.definition(binding), binding.arguments())));
+                    .forEach(binding -> bindings.add(
+                            EncodedArguments.addTo(BindingResources.definition(binding), binding.arguments())));
         }
         all.put("parameters", parameters);
         all.put("policies", policies);

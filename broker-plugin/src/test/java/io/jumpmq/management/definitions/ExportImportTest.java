@@ -160,10 +160,12 @@ class ExportImportTest {
         try (JumpMq broker = start()) {
             String export = exportWith(broker, Map.of("edited", new byte[] {-1, 0}, "kept", kept));
 
-            assertThat(importAnew(broker, export.replace("\"/wA=\"", "\"new\""))).contains("the argument edited differs from its value in encoded_arguments");
+            assertThat(importAnew(broker, export.replace("\"/wA=\"", "\"new\"")))
+                    .contains("the argument edited differs from its value in encoded_arguments");
             assertThat(matches(broker, Map.of("edited", "new", "kept", kept))).isTrue();
 
-            assertThat(importAnew(broker, export.replace("\"edited\":\"/wA=\"", "\"added\":1"))).doesNotContain("encoded_arguments");
+            assertThat(importAnew(broker, export.replace("\"edited\":\"/wA=\"", "\"added\":1")))
+                    .doesNotContain("encoded_arguments");
             assertThat(matches(broker, Map.of("added", 1, "kept", kept))).isTrue();
         }
     }
@@ -173,7 +175,10 @@ class ExportImportTest {
         try (JumpMq broker = start()) {
             for (String encoded : List.of("", "?", "AAAACQFi", "AAAAAAA=", "AAAAAwFiPw==")) {
                 String file = "{\"queues\":[{\"name\":\"q\",\"encoded_arguments\":\"" + encoded + "\"}]}";
-                assertThat(Api.of(broker).post("definitions/%2f", file).expect(400).text())
+                assertThat(Api.of(broker)
+                                .post("definitions/%2f", file)
+                                .expect(400)
+                                .text())
                         .contains("queues[0] ('q'): encoded_arguments must be");
             }
         }
