@@ -186,8 +186,9 @@ final class QueueResources {
         if (count < 1 || count > MAX_FETCHED) {
             throw HttpError.badRequest("count must be from 1 to " + MAX_FETCHED + ", not " + count);
         }
-        Settlement settlement = switch (fields.requiredText("ackmode")) {
-            case "ack_requeue_true", "reject_requeue_true" -> Settlement.RELEASE;
+        Settlement asked = switch (fields.requiredText("ackmode")) {
+            case "ack_requeue_true" -> Settlement.RELEASE;
+            case "reject_requeue_true" -> Settlement.REQUEUE;
             case "ack_requeue_false" -> Settlement.ACK;
             case "reject_requeue_false" -> Settlement.REJECT;
             default ->
@@ -203,6 +204,9 @@ final class QueueResources {
             throw HttpError.badRequest("truncate must be a number of bytes, not " + truncate);
         }
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
+        // An explicit reject counts as in RabbitMQ where the queue keeps RabbitMQ's counting.
+        Settlement settlement =
+                asked == Settlement.REQUEUE && queue.settings().isolatesFailures() ? Settlement.RELEASE : asked;
         CompletableFuture<OperatorChannel.Held> fetching = channel.hold(
                 call.vhost(), queue, (int) count, MAX_FETCHED_BYTES, call.user().name());
         return Answer.of((HttpTransfer.Content) into -> hand(
