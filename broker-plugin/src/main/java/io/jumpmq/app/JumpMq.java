@@ -242,7 +242,7 @@ public final class JumpMq implements AutoCloseable {
 
         /**
          * How much memory all connections together may take for output that clients have not read; an eighth of the heap by
-         * default. Partly received and uncommitted messages may take twice as much, and those of one connection five eighths of it.
+         * default. Partly received and uncommitted messages may take nine quarters of it, and those of one connection five eighths.
          * A single message may take up to eight sevenths of it.
          */
         public Builder connectionMemory(long bytes) {

@@ -33,8 +33,8 @@ public final class BufferPool {
 
     /** The rules that differ between the directions, and the pool's link to the node's budget. Any thread. */
     interface Owner {
-        /** Whether the shared memory has room for {@code more}, given that {@code usedBytes} of it are in use. */
-        boolean hasRoom(long usedBytes, long more);
+        /** Whether the shared memory has room for {@code more}. Of the {@code usedBytes}, the asking connection holds {@code ownBytes}. */
+        boolean hasRoom(long usedBytes, long ownBytes, long more);
 
         /** Whether a new leader may start to exceed the shared memory. */
         boolean admitsLeader();
@@ -173,7 +173,7 @@ public final class BufferPool {
 
         private boolean hasRoom(long more) {
             long used = usedByOthers() + bytes;
-            return bytes + more <= SMALL_BYTES ? used + more <= smallLimitBytes : owner.hasRoom(used, more);
+            return bytes + more <= SMALL_BYTES ? used + more <= smallLimitBytes : owner.hasRoom(used, bytes, more);
         }
 
         /** What the other connections hold, apart from the leader. */

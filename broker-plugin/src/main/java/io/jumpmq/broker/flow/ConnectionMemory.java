@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * keep a connection from being read. All sizes follow from one {@linkplain #limitBytes base limit}:
  *
  * <ul>
- *   <li>Input, which is partial frames, partial messages and open transactions, shares twice the limit while the node is below its
- *       watermark, and three eighths of it otherwise.
+ *   <li>Input, which is partial frames, partial messages and open transactions, shares nine quarters of the limit while the node
+ *       is below its watermark, and three eighths of it otherwise. A connection must leave as much of the larger amount free as it takes,
+ *       up to a quarter of the limit. So large uploads, however slow, leave room for smaller ones.
  *   <li>Unwritten output shares the limit.
  *   <li>Complete messages that wait for an alarm to end may take half of it, and those of connections that have ended another half.
  * </ul>
@@ -61,7 +62,7 @@ public final class ConnectionMemory {
 
     /** The shared memory of both pools together. */
     public long sharedBytes() {
-        return 3 * limitBytes;
+        return limitBytes / 4 * 9 + limitBytes;
     }
 
     /** The limit for one connection's input: five eighths of the base limit, or more if the largest message needs it. */
@@ -150,9 +151,14 @@ public final class ConnectionMemory {
     /** During an alarm, a complete upload is parked and frees no memory. So parked messages limit the uploads. */
     private final class Input extends Direction {
         @Override
-        public boolean hasRoom(long usedBytes, long more) {
+        public boolean hasRoom(long usedBytes, long ownBytes, long more) {
             long after = usedBytes + parkedBytes.get() + more;
-            return after <= limitBytes / 8 * 3 || (after <= 2 * limitBytes && isBelowWatermark(more));
+            if (after <= limitBytes / 8 * 3) {
+                return true;
+            }
+            long headroom = Math.min(ownBytes + more, limitBytes / 4);
+            // The watermark needs the headroom twice, because the leader counts towards it and does not ask.
+            return after + headroom <= limitBytes / 4 * 9 && isBelowWatermark(more + 2 * headroom);
         }
 
         private boolean isBelowWatermark(long more) {
@@ -168,7 +174,7 @@ public final class ConnectionMemory {
 
     private final class Output extends Direction {
         @Override
-        public boolean hasRoom(long usedBytes, long more) {
+        public boolean hasRoom(long usedBytes, long ownBytes, long more) {
             return usedBytes + more <= limitBytes;
         }
 

@@ -263,12 +263,33 @@ class HeldMemoryTest {
         assertThat(small.log()).hasSize(1);
     }
 
+    /** The shared memory is the bound in the first case, and the watermark in the second. */
+    @ParameterizedTest
+    @ValueSource(longs = {Long.MAX_VALUE, 2L * LIMIT_BYTES})
+    void slowUploadsLeaveRoomForASmallerOne(long watermark) {
+        broker.broker().memory().limit(watermark);
+        Map<SteppedClient, Integer> left = framesLeft(beginUploads(12, 20), 19);
+        sendForASecond(left);
+        assertThat(left.keySet()).anyMatch(SteppedClient::isPaused);
+        SteppedClient fast = connect();
+        for (int second = 0; second < 100; second++) {
+            announce(fast, 1, 5 * FRAME_BYTES);
+            for (int frame = 0; frame < 5; frame++) {
+                assertThat(fast.isPaused()).as("in second %d", second).isFalse();
+                body(fast, 1, 1);
+            }
+            sendForASecond(left);
+        }
+        assertThat(left.values()).containsOnly(0);
+        assertThat(fast.log()).hasSize(1);
+    }
+
     @Test
     void aWaitForMemoryCountsNeitherAsMissedHeartbeatsNorTowardsTheSendTimeout() {
         beginUploads(12, 15);
         SteppedClient waits = broker.connect(ConnectionSettings.DEFAULT);
         waits.receive(ByteBufUtil.getBytes(SteppedClient.opening(1)));
-        announce(waits, 1, 12 * FRAME_BYTES);
+        announce(waits, 1, 15 * FRAME_BYTES);
         body(waits, 1, 1);
         broker.advance(5 * SECOND);
         assertThat(waits.isPaused()).isTrue();

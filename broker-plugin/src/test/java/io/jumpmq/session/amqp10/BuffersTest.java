@@ -76,13 +76,38 @@ class BuffersTest {
         assertThat(talk.queue().unacknowledged()).isZero();
     }
 
+    private static long takeAllBut(long freeBytes, ConnectionMemory memory) {
+        long takenBytes = memory.limitBytes() / 4 * 9 - freeBytes;
+        memory.input().open().hold(takenBytes);
+        return takenBytes;
+    }
+
+    @Test
+    void uploadsThatWaitLeaveRoomForASmallerOne() throws Exception {
+        Conversation first = new Conversation();
+        takeAllBut(3L * FRAMES * FRAME_BYTES, first.node.broker().memory().connections());
+        List<Upload> uploads = new ArrayList<>();
+        for (int id = 2; id < 7; id++) {
+            uploads.add(new Upload(new Conversation(first.node, id)));
+        }
+        for (int frame = 1; frame < FRAMES; frame++) {
+            uploads.stream().filter(upload -> !upload.talk.client.isPaused()).forEach(Upload::sendFrame);
+        }
+        assertThat(uploads).anyMatch(upload -> upload.talk.client.isPaused());
+
+        Upload smaller = new Upload(first);
+        for (int frame = 0; frame < 5; frame++) {
+            smaller.sendFrame();
+            assertThat(first.client.isPaused()).isFalse();
+        }
+    }
+
     @Test
     void uploadsThatExceedTheMemoryAllFinish() throws Exception {
         Conversation first = new Conversation();
         ConnectionMemory memory = first.node.broker().memory().connections();
         long freeBytes = 3L * FRAMES * FRAME_BYTES;
-        long takenBytes = 2 * memory.limitBytes() - freeBytes;
-        memory.input().open().hold(takenBytes);
+        long takenBytes = takeAllBut(freeBytes, memory);
         List<Upload> uploads = new ArrayList<>();
         for (int id = 2; id < 14; id++) {
             uploads.add(new Upload(new Conversation(first.node, id)));
