@@ -24,6 +24,16 @@ public interface Connection {
     boolean isPaused();
 
     /**
+     * Whether the socket may be read although an alarm has paused the connection. A client that exits loses what is still in its own
+     * socket, so the transport keeps the bytes undecoded for as long as there is memory. It asks whenever it asks {@link #isPaused}.
+     *
+     * @param unreadBytes what the transport keeps now
+     */
+    default boolean mayReadAhead(int unreadBytes) {
+        return false;
+    }
+
+    /**
      * Whether the client has sent more than heartbeats in the last second, or waits for memory to do so. A client with a blocking
      * socket cannot read meanwhile.
      */

@@ -131,6 +131,13 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     @Override
     public final void onLastBytes(ByteBuf in) {
+        if (state instanceof Admitted open && open.gate().hasBlockedMessages()) {
+            context.listener()
+                    .failed(
+                            "the connection ended while a resource alarm blocked its publishes; messages that arrived are"
+                                    + " published after the alarm or counted as publisher_gone, and any that were still in the"
+                                    + " client's socket are lost uncounted");
+        }
         state.onLastBytes(in);
     }
 
@@ -207,6 +214,11 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
             }
         }
         return isPaused;
+    }
+
+    @Override
+    public final boolean mayReadAhead(int unreadBytes) {
+        return state instanceof Admitted open && open.gate().mayReadAhead(unreadBytes);
     }
 
     @Override

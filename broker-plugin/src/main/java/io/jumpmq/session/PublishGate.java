@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class PublishGate {
     private static final long MAX_OVERDRAFT_BYTES = 64 << 10;
 
+    /** The largest send buffer that Linux gives a client by default. */
+    private static final int MAX_READ_AHEAD_BYTES = 4 << 20;
+
     /** A connection shows the state {@code flow} for this long after it has waited for credit. */
     private static final long FLOW_MILLIS = 1_000;
 
@@ -58,6 +61,9 @@ public final class PublishGate {
     private final List<Runnable> afterParked = new ArrayList<>(0);
     private @Nullable Runnable onAlarmChange;
     private long parkedBytes;
+
+    /** The parked memory that the undecoded input takes while decoding waits for an alarm. The last read is not counted. */
+    private long readAheadBytes;
 
     /** Null until the connection has ended. */
     private @Nullable Admission ended;
@@ -111,6 +117,7 @@ public final class PublishGate {
         isMidMessage = false;
         isFull = false;
         countParked(-parkedBytes);
+        countReadAhead(0);
         barrier.unparked(false);
     }
 
@@ -240,6 +247,29 @@ public final class PublishGate {
     /** Whether decoding has stopped for an alarm. */
     public boolean isWaiting() {
         return isMidMessage || isFull;
+    }
+
+    /** Whether a message waits for an alarm to end, parked or undecoded. */
+    boolean hasBlockedMessages() {
+        return isWaiting() || !parked.isEmpty();
+    }
+
+    /** See {@link Connection#mayReadAhead}. */
+    boolean mayReadAhead(int unreadBytes) {
+        long bytes = isWaiting() ? 2L * unreadBytes : 0; // A buffer grows by doubling.
+        boolean may = isWaiting()
+                && unreadBytes < MAX_READ_AHEAD_BYTES
+                && memory.mayReadAhead(readAheadBytes, bytes - readAheadBytes);
+        countReadAhead(may ? bytes : Math.min(bytes, readAheadBytes));
+        return may;
+    }
+
+    private void countReadAhead(long bytes) {
+        long change = bytes - readAheadBytes;
+        if (change != 0) {
+            readAheadBytes = bytes;
+            memory.park(change);
+        }
     }
 
     /** Called every second. A new binding can free a parked message although no alarm has changed. */

@@ -222,15 +222,16 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     /** Reads on, unless the connection has enough. */
     private void readOn(@Nullable Connection reader) {
         if (reader != null) {
-            boolean tooMuch = reader.isSuspended() && unread.size() >= MAX_UNREAD_BYTES;
-            read(!tooMuch && !isPaused(reader));
+            boolean[] wantsMore = {true};
+            run(() -> wantsMore[0] = wantsMore(reader));
+            read(wantsMore[0]);
         }
     }
 
-    private boolean isPaused(Connection reader) {
-        boolean[] isPaused = new boolean[1];
-        run(() -> isPaused[0] = reader.isPaused());
-        return isPaused[0];
+    private boolean wantsMore(Connection reader) {
+        boolean tooMuch = reader.isSuspended() && unread.size() >= MAX_UNREAD_BYTES;
+        boolean isPaused = reader.isPaused();
+        return reader.mayReadAhead(unread.size()) || !(tooMuch || isPaused);
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.net.Socket;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -85,6 +86,40 @@ class BlockingClientTest {
 
             channel.queuePurge("full");
             Awaitility.await().until(() -> channel.messageCount("q") == 20);
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aBlockedPublisherIsReadBeyondWhatTheSocketsHold() throws Exception {
+        int messages = 2_000;
+        try (JumpMq broker = JumpMq.builder()
+                        .host("127.0.0.1")
+                        .port(0)
+                        .messageMemory(4 << 20)
+                        .start();
+                Connection observer = connect(broker)) {
+            Channel channel = observer.createChannel();
+            channel.queueDeclare("full", false, false, false, null);
+            channel.queueDeclare("q", false, false, false, null);
+            channel.basicPublish("", "full", null, new byte[LARGE_BYTES]);
+            Awaitility.await().until(() -> channel.messageCount("full") == 1);
+
+            try (Socket client = open(broker)) {
+                client.setSendBufferSize(16 << 10);
+                Method consume = new Method.BasicConsume("q", "c", false, false, false, true, FieldTable.EMPTY);
+                send(client, out -> FrameWriter.method(out, 1, consume));
+                Awaitility.await().until(() -> channel.consumerCount("q") == 1);
+                for (int i = 0; i < messages; i++) {
+                    send(client, out -> publish(out, "q", new byte[1_000]));
+                }
+                client.shutdownOutput();
+                Awaitility.await().until(() -> channel.consumerCount("q") == 0);
+            }
+            assertThat(channel.messageCount("q")).isZero();
+
+            channel.queuePurge("full");
+            Awaitility.await().until(() -> channel.messageCount("q") == messages);
         }
     }
 

@@ -102,6 +102,16 @@ public final class ConnectionMemory {
     }
 
     /**
+     * Whether a blocked connection, which has {@linkplain #park parked} {@code ownBytes} of undecoded input, may park more of it. It must
+     * leave as much free as it takes. All such input gets only half of the parked memory, so it cannot keep {@link #mayPark} false, which
+     * would keep it from being decoded. Any thread.
+     */
+    public boolean mayReadAhead(long ownBytes, long more) {
+        long headroom = ownBytes + more;
+        return parkedBytes.get() + more + headroom <= limitBytes / 4;
+    }
+
+    /**
      * Counts messages that wait for an alarm to end; a negative amount releases them. They do not count towards the budget, where they
      * would prolong the alarm. Any thread.
      */

@@ -246,6 +246,54 @@ class PublishDuringAlarmTest {
         assertThat(ready() + dropped()).isEqualTo(3);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void theLogSaysThatABlockedPublisherHasGone(Setup setup) throws IOException {
+        start(setup);
+        limitMemory(0);
+        SteppedClient idle = send(out -> {});
+        SteppedClient blocked = send(out -> write(out, "", "one"));
+        idle.hangUp();
+        blocked.hangUp();
+
+        assertThat(idle.log()).hasSize(1);
+        assertThat(blocked.log()).last().asString().contains("ended while a resource alarm blocked its publishes");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void readingAheadIsBoundedAndEndsWithTheAlarmOrTheConnection(Setup setup) throws IOException {
+        start(setup);
+        ConnectionMemory memory = entry.broker().memory().connections();
+        memory.park(memory.limitBytes() / 4 - 5L * LARGE_BYTES);
+        limitMemory(0);
+        assertThat(mayReadAhead(send(out -> {}), 1)).as("it is not blocked").isFalse();
+        SteppedClient first = send(out -> write(out, "", "one"));
+        SteppedClient second = send(out -> write(out, "", "two"));
+        assertThat(mayReadAhead(first, 2 * LARGE_BYTES)).isFalse();
+        assertThat(mayReadAhead(first, LARGE_BYTES)).isTrue();
+        assertThat(mayReadAhead(second, LARGE_BYTES)).isFalse();
+        assertThat(mayReadAhead(second, LARGE_BYTES / 2)).isTrue();
+        assertThat(mayReadAhead(second, Integer.MAX_VALUE)).isFalse();
+        assertThat(memory.mayPark())
+                .as("refused input blocks no other publisher")
+                .isTrue();
+
+        first.hangUp();
+        assertThat(mayReadAhead(second, LARGE_BYTES)).isTrue();
+        limitMemory(Long.MAX_VALUE);
+        assertThat(mayReadAhead(second, 0)).isFalse();
+        assertThat(memory.mayReadAhead(0, 5L * LARGE_BYTES / 2))
+                .as("all is free")
+                .isTrue();
+    }
+
+    private boolean mayReadAhead(SteppedClient client, int unreadBytes) {
+        boolean[] may = new boolean[1];
+        entry.loop().run(() -> may[0] = client.machine().mayReadAhead(unreadBytes));
+        return may[0];
+    }
+
     @Test
     void messagesThatOutliveTheirConnectionsAreBounded() throws IOException {
         start(Setup.SINGLE_NODE);
