@@ -18,6 +18,9 @@ public sealed interface QueueEvent {
     /** A change of a ring may have given so many of the queue's paused keys to other queues, where they are not paused. */
     record PausesLeft(String exchange, long ringEpoch, long keys) implements QueueEvent {}
 
+    /** The queue was deleted with so many paused keys. A ring in front of it now routes them to other queues. */
+    record PausesDeleted(long keys) implements QueueEvent {}
+
     /** An ordered ring's wait holds more messages than the queue's length limit, so the queue withholds credit. */
     record GateFull() implements QueueEvent {}
 

@@ -144,6 +144,20 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
         assertThat(events(QueueEvent.PausesLeft.class)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void deletingAQueueWarnsOfItsPausedKeys(String type) throws IOException {
+        Map<String, Object> kind = Map.of("x-elastic", true, "x-queue-type", type);
+        declare(0, kind, kind);
+        bind("b");
+        act("a", PAUSE, STAYING);
+
+        delete("a");
+        delete("b");
+
+        assertThat(events(QueueEvent.PausesDeleted.class)).containsExactly(new QueueEvent.PausesDeleted(1));
+    }
+
     @Test
     void aPausedKeyThatLeavesAndReturnsStopsTheQueueBetween() throws IOException {
         declare(0, ELASTIC, Map.of());

@@ -56,6 +56,14 @@ final class PauseWarnings {
         from.send(loop, this::lookBack, queue);
     }
 
+    /** A queue is deleted, and its leader is about to stop. It will not be there for the next look. */
+    void deleted(QueueRecord queue) {
+        long count = context.queues().pausedKeys(queue).orElse(0);
+        if (count > 0) {
+            context.queues().report(queue, new QueueEvent.PausesDeleted(count));
+        }
+    }
+
     private void look() {
         Map<VirtualHost, List<QueueRecord>> pausing = new LinkedHashMap<>();
         changed.forEach((ring, before) -> {

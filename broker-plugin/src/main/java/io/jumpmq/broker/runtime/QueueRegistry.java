@@ -115,6 +115,7 @@ public final class QueueRegistry {
 
     /** A queue is gone. */
     public void deleted(QueueRecord queue) {
+        pauses.deleted(queue);
         placement.deleted(queue, this);
         context.backpressure().deleted(queue.port());
     }

@@ -58,6 +58,12 @@ public final class QueueEventLog {
                     left.exchange(),
                     left.ringEpoch(),
                     left.keys());
+        } else if (event instanceof QueueEvent.PausesDeleted deleted) {
+            SERVER.warn(
+                    "{} was deleted while {} of its keys were paused. If a ring now routes these keys to other queues,"
+                            + " they are not paused there",
+                    queue,
+                    deleted.keys());
         } else if (event instanceof QueueEvent.GateFull) {
             SERVER.warn(
                     "{} has reached its length limit while it waits for a change of an ordered ring. It drops no held"
