@@ -15,6 +15,9 @@ public sealed interface QueueEvent {
     /** As {@link DrainTimedOut}, for the second queue of a chain of waits that fails. All waits behind it have ended too. */
     record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
+    /** The queue was deleted with unacknowledged deliveries, which the newer messages of an ordered ring may overtake. */
+    record DeliveriesOvertaken(String exchange) implements QueueEvent {}
+
     /** A change of a ring may have given so many of the queue's paused keys to other queues, where they are not paused. */
     record PausesLeft(String exchange, long ringEpoch, long keys) implements QueueEvent {}
 

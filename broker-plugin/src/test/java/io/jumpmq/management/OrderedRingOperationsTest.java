@@ -136,6 +136,43 @@ class OrderedRingOperationsTest {
         assertThat(channel.queueDelete("old", false, true).getMessageCount()).isZero();
     }
 
+    private List<String> lostOrder() {
+        return api.get("rings/%2F/x")
+                .json()
+                .path("lost_order")
+                .valueStream()
+                .map(lost ->
+                        lost.path("queue").asText() + " " + lost.path("cause").asText())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"old=0 new=1", "old=1 new=1"})
+    void deletingAQueueWithDeliveriesShowsAsLostOrder(String weights) throws Exception {
+        channel.basicGet("old", false);
+        ring("set x " + weights + " --yes");
+
+        channel.queueDelete("old");
+
+        // A queue that is still on the ring loses keys once more by its deletion.
+        await().untilAsserted(() ->
+                assertThat(lostOrder()).containsOnly("old deleted").hasSize(weights.startsWith("old=0") ? 1 : 2));
+        assertThat(ring("show x").out()).contains("old was deleted with unacknowledged deliveries");
+    }
+
+    @Test
+    void movingMessagesDuringAWaitShowsAsLostOrder() throws Exception {
+        api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 1}").expect(200);
+        ring("set x old=0 third=1 --yes");
+        ring("set x third=0 new=1 --yes");
+        channel.queueDelete("third"); // Neither this nor the move before the wait counts.
+
+        api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 3}").expect(200);
+
+        await().untilAsserted(() -> assertThat(lostOrder()).containsExactly("old moved"));
+        assertThat(ring("show x").out()).contains("an operator moved messages out of old during the wait");
+    }
+
     @Test
     void ifEmptyIgnoresDeliveriesOfOtherQueues() throws Exception {
         channel.exchangeDeclare("plain", "x-consistent-hash");

@@ -144,7 +144,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean orderLost(Change.OrderLost change) {
         VirtualHost vhost = vhost(change.vhost(), change);
         LostOrder lost = change.lost();
-        if (lost.cause() != LostOrder.Cause.RELEASED) {
+        if (lost.cause().isTimeout()) {
             vhost.drains().timingOut(lost.queueId(), change.exchange(), lost.ringEpoch());
         }
         if (vhost.exchange(change.exchange()) != null) {

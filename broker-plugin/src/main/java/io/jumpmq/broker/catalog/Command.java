@@ -177,6 +177,21 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * Records that messages have left a queue unprocessed while other queues waited for them. It ends no drain, and these may
+     * have ended already. Only once all members know {@link ClusterRecord#BOUNDED_WAITS}.
+     */
+    record RecordLostOrder(String vhost, List<Drain> drains, LostOrder.Cause cause) implements InVirtualHost {
+        public RecordLostOrder {
+            drains = List.copyOf(drains);
+        }
+
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.recordLostOrder(this);
+        }
+    }
+
     /** Restores a queue's epoch from its log, after the catalog has lost the change that raised it. */
     record RaiseQueueEpoch(String vhost, String name, long id, long epoch) implements InVirtualHost {
         @Override
@@ -582,6 +597,8 @@ public sealed interface Command {
         R timeOutDrains(TimeOutDrains command);
 
         R releaseRing(ReleaseRing command);
+
+        R recordLostOrder(RecordLostOrder command);
 
         R raiseQueueEpoch(RaiseQueueEpoch command);
 

@@ -61,6 +61,11 @@ public final class Drains {
         return Collections.unmodifiableSet(byLosing.getOrDefault(queueId, Set.of()));
     }
 
+    /** Those that a queue has to finish and that other queues wait for, as they are now. */
+    public List<Drain> awaitedOf(long queueId) {
+        return ofQueue(queueId).stream().filter(Drain::isAwaited).toList();
+    }
+
     /** Those that a queue waits for. */
     public Collection<Drain> awaitedBy(long queueId) {
         return Collections.unmodifiableSet(byGaining.getOrDefault(queueId, Set.of()));

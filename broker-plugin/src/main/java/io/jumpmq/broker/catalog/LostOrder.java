@@ -1,7 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 /**
- * An ordered ring gave up a wait, so the keys that one of its changes moved may have been processed out of order.
+ * An ordered ring gave up a wait, or an operator bypassed it, so the keys that one of its changes moved may have been processed out of order.
  *
  * @param ringEpoch the ring's epoch after that change
  * @param queue the name of the queue that had not drained
@@ -16,7 +16,15 @@ public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause,
         /** The queue itself waited in a chain that timed out. */
         CHAIN,
         /** An operator released the ring. */
-        RELEASED
+        RELEASED,
+        /** The queue was deleted while consumers had its deliveries. */
+        DELETED,
+        /** An operator moved messages out of the queue. */
+        MOVED;
+
+        boolean isTimeout() {
+            return this == STALLED || this == UNREACHABLE || this == CHAIN;
+        }
     }
 
     LostOrder at(long millis) {

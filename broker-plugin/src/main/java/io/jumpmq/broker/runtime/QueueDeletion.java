@@ -1,6 +1,10 @@
 package io.jumpmq.broker.runtime;
 
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
@@ -15,6 +19,9 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.DeleteResult.Status;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.runtime.QueueMailbox.Hold;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Deletes a local queue on request, by {@code x-expires} or by auto-delete. The queue decides, because only its loop can check a
@@ -217,7 +224,35 @@ final class QueueDeletion {
     }
 
     private void submit(Command deletion, String user, Receiver<Outcome> then) {
-        context.commands().submit(ownerLoop, deletion, user, !user.isEmpty(), then);
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        boolean hasDeliveries = core.unacknowledged() > 0;
+        List<Drain> awaited = vhost == null ? List.of() : vhost.drains().awaitedOf(queue.id());
+        context.commands().submit(ownerLoop, deletion, user, !user.isEmpty(), outcome -> {
+            if (hasDeliveries && !outcome.changes().isEmpty()) {
+                recordLostOrder(awaited, outcome.changes());
+            }
+            then.receive(outcome);
+        });
+    }
+
+    /** The queue's keys have passed to other queues of its ordered rings, while consumers still have its deliveries. */
+    private void recordLostOrder(List<Drain> awaited, List<Change> deletion) {
+        List<Drain> drains = new ArrayList<>(awaited);
+        for (Change change : deletion) {
+            if (change instanceof Change.DrainBegun begun
+                    && begun.drain().queueId() == queue.id()
+                    && begun.drain().isAwaited()) {
+                drains.add(begun.drain());
+            }
+        }
+        drains.stream()
+                .map(Drain::exchange)
+                .distinct()
+                .forEach(ring -> context.queues().report(queue, new QueueEvent.DeliveriesOvertaken(ring)));
+        if (!drains.isEmpty() && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            Command record = new Command.RecordLostOrder(queue.vhost(), drains, LostOrder.Cause.DELETED);
+            context.commands().submit(ownerLoop, record, "", false, outcome -> {});
+        }
     }
 
     private boolean isApplied(Outcome outcome) {

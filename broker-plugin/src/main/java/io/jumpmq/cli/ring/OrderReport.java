@@ -56,9 +56,12 @@ final class OrderReport {
 
     /** Why a ring gave up a wait, from an entry of {@code lost_order}. */
     static String cause(JsonNode lost) {
-        String wait = "the wait for " + RingReport.printable(lost.path("queue").asText());
+        String queue = RingReport.printable(lost.path("queue").asText());
+        String wait = "the wait for " + queue;
         return switch (lost.path("cause").asText()) {
             case "released" -> "an operator released " + wait;
+            case "deleted" -> queue + " was deleted with unacknowledged deliveries";
+            case "moved" -> "an operator moved messages out of " + queue + " during the wait";
             case "unreachable" -> wait + " timed out while it was unreachable";
             case "chain" -> wait + " timed out with an earlier wait";
             default -> wait + " timed out without progress";

@@ -50,6 +50,12 @@ public final class QueueEventLog {
                     chain.exchange(),
                     chain.queue(),
                     chain.isUnreachable() ? "was unreachable" : "settled no older message");
+        } else if (event instanceof QueueEvent.DeliveriesOvertaken overtaken) {
+            SERVER.warn(
+                    "{} was deleted with unacknowledged deliveries, so the keys that it had on ordered exchange '{}'"
+                            + " may be processed out of order",
+                    queue,
+                    overtaken.exchange());
         } else if (event instanceof QueueEvent.PausesLeft left) {
             SERVER.warn(
                     "{}: the ring of exchange '{}' changed to epoch {}, and may now route {} of its paused keys to other"

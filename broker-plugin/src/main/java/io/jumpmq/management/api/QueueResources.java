@@ -6,6 +6,7 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -254,6 +255,7 @@ final class QueueResources {
         if (key != null && !ShortString.fits(key)) {
             throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }
+        List<Drain> awaited = vhost.drains().awaitedOf(queue.id());
         Move.Outcome outcome = Call.await(channel.move(
                 queue,
                 new Move(
@@ -263,6 +265,9 @@ final class QueueResources {
                         (int) count,
                         call.user().name(),
                         message -> objection(call, exchange, message))));
+        if (outcome.moved() > 0 && !awaited.isEmpty()) {
+            RingOrderResources.recordMove(call, queue, awaited);
+        }
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("moved", outcome.moved());
         map.put("stopped", outcome.stopped());

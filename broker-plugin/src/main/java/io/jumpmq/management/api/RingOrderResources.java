@@ -1,6 +1,8 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
@@ -135,6 +137,21 @@ final class RingOrderResources {
 
     private static String id(RingWait wait) {
         return wait.drain().queueId() + "/" + wait.drain().epoch();
+    }
+
+    /** An operator has moved messages out of a queue while other queues waited for these drains of it. */
+    static void recordMove(Call call, QueueRecord queue, List<Drain> awaited) {
+        LOG.warn(
+                "user '{}' moved messages out of {} while an ordered ring waited for it:"
+                        + " moved keys may be processed out of order",
+                call.user().name(),
+                queue);
+        if (call.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            // The messages have moved, so the request succeeds even if the catalog cannot record this.
+            var unused = call.broker()
+                    .commands()
+                    .administer(List.of(new Command.RecordLostOrder(queue.vhost(), awaited, LostOrder.Cause.MOVED)));
+        }
     }
 
     /** Needs the permissions of a weight change for the queues that wait. */

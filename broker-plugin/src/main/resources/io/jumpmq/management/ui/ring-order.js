@@ -38,6 +38,8 @@ const CAUSES = {
     unreachable: queue => `the wait for ${queue} timed out while it was unreachable`,
     chain: queue => `the wait for ${queue} timed out with an earlier wait`,
     released: queue => `an operator released the wait for ${queue}`,
+    deleted: queue => `${queue} was deleted with unacknowledged deliveries`,
+    moved: queue => `an operator moved messages out of ${queue} during the wait`,
 };
 
 /** Marks a change of the history after which the ring gave up order. */

@@ -9,7 +9,9 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -667,7 +669,12 @@ class DecisionsTest {
         }
 
         private Command ofDrains() {
-            return switch (random.nextInt(4)) {
+            return switch (random.nextInt(5)) {
+                case 3 ->
+                    new Command.RecordLostOrder(
+                            vhost(),
+                            List.of(new Drain(exchange(), 1 + random.nextInt(20), 1, 1, queue(), List.of(2L))),
+                            LostOrder.Cause.MOVED);
                 case 2 ->
                     new Command.TimeOutDrains(
                             vhost(),

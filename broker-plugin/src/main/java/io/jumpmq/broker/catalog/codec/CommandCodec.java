@@ -77,7 +77,8 @@ public final class CommandCodec {
             .add(70, Command.EndDrains.class)
             .add(71, Command.ReleaseRing.class)
             .add(72, Command.RaiseQueueEpoch.class)
-            .add(73, Command.TimeOutDrains.class);
+            .add(73, Command.TimeOutDrains.class)
+            .add(74, Command.RecordLostOrder.class);
 
     private CommandCodec() {}
 

@@ -123,6 +123,11 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     @Override
+    public List<Change> recordLostOrder(Command.RecordLostOrder command) {
+        return DrainEndings.recordLoss(vhost(command), command);
+    }
+
+    @Override
     public List<Change> releaseRing(Command.ReleaseRing command) {
         return DrainEndings.release(vhost(command), command.exchange(), catalog.cluster());
     }

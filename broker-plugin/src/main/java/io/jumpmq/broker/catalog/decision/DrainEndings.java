@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.LostOrder.Cause;
 import io.jumpmq.broker.catalog.Rings;
@@ -47,14 +48,28 @@ final class DrainEndings {
         return giveUp(vhost, causes);
     }
 
+    static List<Change> recordLoss(VirtualHost vhost, Command.RecordLostOrder command) {
+        return command.drains().stream()
+                .filter(drain -> {
+                    ExchangeRecord ring = vhost.exchange(drain.exchange());
+                    return ring != null && ring.hasRing();
+                })
+                .map(drain -> loss(vhost, drain, command.cause()))
+                .toList();
+    }
+
+    private static Change loss(VirtualHost vhost, Drain drain, Cause cause) {
+        LostOrder lost = new LostOrder(drain.ringEpoch(), drain.queueId(), drain.queue(), cause, 0);
+        return new Change.OrderLost(vhost.name(), drain.exchange(), lost);
+    }
+
     /** Records the loss of order once for each ring change, and then ends the drains. */
     private static List<Change> giveUp(VirtualHost vhost, Map<Drain, Cause> causes) {
         List<Change> changes = new ArrayList<>();
         Set<Long> epochs = new HashSet<>();
         causes.forEach((drain, cause) -> {
             if (epochs.add(drain.epoch())) {
-                LostOrder lost = new LostOrder(drain.ringEpoch(), drain.queueId(), drain.queue(), cause, 0);
-                changes.add(new Change.OrderLost(vhost.name(), drain.exchange(), lost));
+                changes.add(loss(vhost, drain, cause));
             }
         });
         causes.keySet().forEach(drain -> changes.add(end(vhost, drain)));
