@@ -258,8 +258,9 @@ public final class ConsistentHashExchange implements ExchangeType {
                         "the snapshot's algorithm is " + state.algorithm() + ", the exchange's " + algorithm);
             }
             ring = new Ring<>(state);
+            Map<RingMember, Integer> weights = state.weights();
             for (RingMember member : List.copyOf(members.values())) {
-                if (!state.weights().containsKey(member)) {
+                if (!weights.containsKey(member)) {
                     forget(member.destination());
                 }
             }

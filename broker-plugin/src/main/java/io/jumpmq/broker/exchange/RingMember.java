@@ -60,9 +60,10 @@ public final class RingMember {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof RingMember that
-                && hash == that.hash
-                && destination().equals(that.destination());
+        return other == this
+                || (other instanceof RingMember that
+                        && hash == that.hash
+                        && destination().equals(that.destination()));
     }
 
     @Override
