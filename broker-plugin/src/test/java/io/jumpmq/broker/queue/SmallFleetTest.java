@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The verdict and {@code x-balance=auto} with three consumers, 200 keys and 20 messages a second. The seed is 1, or {@code -Dseed}. */
@@ -151,13 +152,15 @@ class SmallFleetTest {
         assertThat(verdict.member()).isEqualTo("a");
     }
 
+    /** Without a prefetch limit, the member must first finish the messages that it has taken. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 0})
-    void aSlowMemberIsNamedAndRelieved(int prefetch) {
+    @CsvSource({"1, 20", "0, 45"})
+    void aSlowMemberIsNamedAndSoonRelieved(int prefetch, int seconds) {
         start(Balance.AUTO, prefetch, 30);
         workers.get(0).millis = 500;
         List<Verdict> verdicts = run(120, this::anyKey);
         assertThat(verdicts).extracting(Verdict::kind).containsOnly(Kind.KEEPS_UP, Kind.SLOW_MEMBER);
         assertThat(verdicts).extracting(Verdict::member).containsOnly(null, "a");
+        assertThat(verdicts.subList(seconds, 120)).extracting(Verdict::kind).containsOnly(Kind.KEEPS_UP);
     }
 }

@@ -107,6 +107,7 @@ final class LagBalancer {
     private final Map<Integer, String> moves = new HashMap<>();
     private final List<Plan> takers;
     private final int budget;
+    private final double meanLevel;
     private final double target;
 
     private LagBalancer(LagMeter.Round round, Assignment assignment, long nowMillis) {
@@ -123,7 +124,8 @@ final class LagBalancer {
             load += Math.min(lag.load, 2 * lag.capacity);
             capacity += lag.isStalled ? 0 : lag.capacity;
         }
-        this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, load / capacity));
+        this.meanLevel = load / capacity;
+        this.target = Math.max(MIN_TARGET, Math.min(MAX_TARGET, meanLevel));
         this.takers = plans.values().stream()
                 .filter(plan -> plan.hasKeptUp(CALM_TO_TAKE) && plan.lag.member.pace.silentMillis() == 0)
                 .toList();
@@ -144,13 +146,23 @@ final class LagBalancer {
             lines.sort(Comparator.comparingDouble(this::demandOf).reversed());
             if (giver.lag.isStalled) {
                 evacuate(giver, lines);
-            } else if (!takers.isEmpty() && giver.firstLevel > Math.min(1, target + MARGIN) && !hasIdleThreads(giver)) {
+            } else if (!takers.isEmpty()
+                    && giver.firstLevel > Math.min(1, targetOf(giver) + MARGIN)
+                    && !hasIdleThreads(giver)) {
                 moveHeavyBucket(giver, lines);
                 relieve(giver, lines);
             }
         }
         reclaim();
         return moves;
+    }
+
+    /**
+     * The capacity of a member that has just become slow is overestimated, so it gives as much as the others can spare.
+     * That does not apply if a message hangs in one of its threads, which only makes it seem slow.
+     */
+    private double targetOf(Plan giver) {
+        return giver.lag.member.isSlow && !giver.lag.hasPassedDelivery ? Math.min(target, meanLevel) : target;
     }
 
     /** Such a thread pool is behind only with keys that are too hot for one thread, and no move helps those. */
@@ -220,7 +232,7 @@ final class LagBalancer {
     private void relieve(Plan giver, List<BucketLine> lines) {
         for (BucketLine line : lines) {
             double demand = demandOf(line);
-            if (moves.size() >= budget || giver.levelWith(0) <= target || demand == 0) {
+            if (moves.size() >= budget || giver.levelWith(0) <= targetOf(giver) || demand == 0) {
                 return;
             }
             if (!moves.containsKey(line.number)) {

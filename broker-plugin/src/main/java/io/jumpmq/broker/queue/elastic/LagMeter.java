@@ -152,6 +152,9 @@ final class LagMeter {
         long heldMillis = KeyLookup.unsettledMillis(entry, nowMillis);
         if (holder == null || holder.member.pace.hasPassed(nowMillis - heldMillis)) {
             line.demand.isStuck |= heldMillis > STALL * toleranceMillis;
+            if (holder != null) {
+                holder.hasPassedDelivery = true;
+            }
         } else if (hasFailed(entry)) {
             line.demand.isStuck = true;
         } else {

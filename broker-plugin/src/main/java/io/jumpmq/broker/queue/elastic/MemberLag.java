@@ -31,6 +31,9 @@ final class MemberLag {
     /** Whether it owes an acknowledgement, or takes no messages. */
     boolean isAwaited;
 
+    /** Whether it holds a delivery although it has acknowledged a later one. */
+    boolean hasPassedDelivery;
+
     /** The position and the bucket of its oldest message. */
     long oldestPosition = PositionLine.NONE;
 
