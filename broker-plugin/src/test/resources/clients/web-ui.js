@@ -304,7 +304,7 @@ const scenarios = {
     window.expected.add(412);
     await page.getByLabel('Weight of green', {exact: true}).fill('7');
     await page.locator('.moved').waitFor();
-    await page.route('**/weights', async route => {
+    await page.route(/\/weights(\?.*)?$/, async route => {
       await api('PUT', ['rings', '/', 'orders', 'weights'], {weights: {red: 9}});
       await route.continue();
     }, {times: 1});
