@@ -117,7 +117,7 @@ public record EffectiveSetting(
             all.add(traced(key, value));
         }
 
-        /** Finds who gave this value. If nobody did, it stands for another one, as no limit does for -1. */
+        /** Finds the policy or argument behind a value. The value may differ from what was set: -1 becomes "no limit". */
         private EffectiveSetting traced(String key, @Nullable Object value) {
             EffectivePolicy effective = queue.policy();
             List<EffectiveSetting> given = Stream.of(

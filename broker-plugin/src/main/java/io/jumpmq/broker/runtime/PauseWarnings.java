@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Reports the paused keys that a ring change takes from this node's queues, whoever made the change. A pause stays in its
+ * Reports the paused keys that a ring change takes from this node's queues, for every kind of change. A pause stays in its
  * queue, so the key's new queue delivers it. On the catalog's loop.
  */
 final class PauseWarnings {

@@ -35,8 +35,8 @@ public final class Console {
     /**
      * A console on these streams.
      *
-     * @param progress whether somebody watches {@code err}: progress goes there then
-     * @param interactive whether somebody can answer on {@code in}
+     * @param progress whether {@code err} is a terminal, on which commands show their progress
+     * @param interactive whether a user can answer prompts on {@code in}
      */
     public Console(InputStream in, OutputStream out, PrintWriter err, boolean progress, boolean interactive) {
         this.in = in;

@@ -62,7 +62,7 @@ final class EncodedArguments {
      * The arguments of an imported element. An encoded value applies only while {@code arguments} still shows it, so an edit of
      * the file wins.
      *
-     * @param warn is told of each encoded value that an edit has replaced
+     * @param warn receives a warning for each encoded value that an edit has replaced
      * @throws HttpError when either field is malformed
      */
     static FieldTable read(Fields element, Consumer<String> warn) {

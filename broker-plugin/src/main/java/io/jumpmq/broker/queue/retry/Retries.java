@@ -48,7 +48,7 @@ public final class Retries {
     private long oldestSinceMillis = QueueEntry.NEVER;
     private long nextDueMillis = QueueEntry.NEVER;
 
-    /** @param resume is told of each consumer that may take messages again */
+    /** @param resume receives each consumer that may take messages again */
     public Retries(QueueSettings settings, Backlog ready, QueueStorage storage, Consumer<QueueConsumer> resume) {
         this.suspects = new Suspects(resume);
         this.settings = settings;

@@ -73,7 +73,7 @@ public final class Suspects {
     /** The consumers that are held back until the {@link #retrial} ends, because they would start another. */
     private final List<QueueConsumer> awaitingRetrial = new ArrayList<>();
 
-    /** @param resume is told of each consumer that is no longer held back */
+    /** @param resume receives each consumer that is no longer held back */
     Suspects(Consumer<QueueConsumer> resume) {
         this.resume = resume;
     }
