@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.leader.LocalQueue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
@@ -79,8 +80,8 @@ public final class Broker {
         this.counters = new BrokerCounters(this.loops, placement.drops());
         this.backpressure = new Backpressure(this.loops, memory, store, () -> routers.congestion());
         this.commands = new CatalogActor(catalogLoop, incarnation, types, new Observer(), log);
-        this.queues =
-                new QueueRegistry(incarnation, this.loops, commands, store, memory, backpressure, counters, placement);
+        this.queues = new QueueRegistry(
+                incarnation, this.loops, commands, store, memory, backpressure, counters, placement, LocalQueue::new);
         this.clusterLoad = new ClusterLoad(commands.catalog(), backpressure);
         this.replies = new ReplyAddresses(incarnation.node(), this.loops, new OtherNodes(), counters.drops());
     }

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -285,6 +286,11 @@ public final class VirtualHost {
         /** The queues of the last message. */
         public RouteBuffer<QueueRecord> queues() {
             return queues;
+        }
+
+        /** As {@link #queues}, for code outside the path of every message. */
+        public Stream<QueueRecord> queueStream() {
+            return IntStream.range(0, queues.size()).mapToObj(queues::get);
         }
 
         /** The exchanges that the last message passed, and its queues. */

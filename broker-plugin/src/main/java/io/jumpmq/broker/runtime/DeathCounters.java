@@ -39,11 +39,11 @@ public final class DeathCounters {
         }
     }
 
-    void died(boolean quorum, Strategy strategy, DeathReason reason) {
+    public void died(boolean quorum, Strategy strategy, DeathReason reason) {
         of(strategy, reason)[quorum ? 0 : 1]++;
     }
 
-    void confirmed() {
+    public void confirmed() {
         confirmed++;
     }
 

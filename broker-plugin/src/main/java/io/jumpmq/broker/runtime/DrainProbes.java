@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * draining queues of that virtual host, because a wait may be chained to any of them, through queues that are down or deleted.
  * On one event loop.
  */
-final class DrainProbes {
+public final class DrainProbes {
     private static final long POLL_MILLIS = 100;
     private static final long MAX_PROBE_MILLIS = 1_000;
     private static final long NEVER = Long.MAX_VALUE;
@@ -45,7 +45,7 @@ final class DrainProbes {
     }
 
     /** A queue that this node leads waits for a drain. From any loop. */
-    void watch(Loop from, QueueRecord queue) {
+    public void watch(Loop from, QueueRecord queue) {
         from.send(loop, this::add, queue);
     }
 

@@ -23,12 +23,12 @@ import java.util.function.Consumer;
  * queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first message, and a
  * second timeout ends the rest of the chain.
  */
-final class DrainTimeouts {
+public final class DrainTimeouts {
     /** A longer time between two polls is a pause of this node, and counts towards no timeout. */
     private static final long PAUSE_MILLIS = 1_000;
 
     /** What a watcher knows of a queue that does not finish its drains. */
-    enum Obstacle {
+    public enum Obstacle {
         UNREACHABLE,
         STALLED,
         /** It has settled nothing since its own gate opened. */
@@ -41,32 +41,32 @@ final class DrainTimeouts {
     private long clock;
     private long polledMillis;
 
-    DrainTimeouts(QueueContext context, Loop loop) {
+    public DrainTimeouts(QueueContext context, Loop loop) {
         this.context = context;
         this.loop = loop;
     }
 
     /** The milliseconds for which the watcher has polled while the catalog was within reach. */
-    long clock() {
+    public long clock() {
         return clock;
     }
 
     /** Begins a poll. The time since the last one counts only if the watcher has been polling. */
-    void advance(boolean wasPolling) {
+    public void advance(boolean wasPolling) {
         boolean counts = wasPolling && !context.commands().isCutOff();
         clock += counts ? Math.min(loop.nowMillis() - polledMillis, PAUSE_MILLIS) : 0;
         polledMillis = loop.nowMillis();
     }
 
     /** A drain outlasts its ring's deletion, and the policy that made the ring ordered. 0: it never times out. */
-    static long timeoutMillis(VirtualHost vhost, Drain drain) {
+    public static long timeoutMillis(VirtualHost vhost, Drain drain) {
         ExchangeRecord ring = vhost.exchange(drain.exchange());
         RingOrdering ordering = ring == null ? null : ring.ordering();
         return (ordering == null ? RingOrdering.DEFAULT : ordering).timeoutMillis();
     }
 
     /** Ends a queue's oldest drain if it is overdue, and with it the following ones of the same ring that are not chained. */
-    void check(VirtualHost vhost, QueueRecord losing, Drain first, Obstacle obstacle, long since) {
+    public void check(VirtualHost vhost, QueueRecord losing, Drain first, Obstacle obstacle, long since) {
         long timeout = timeoutMillis(vhost, first);
         boolean endsChain = vhost.drains().followsTimeout(first);
         long allowed = endsChain && obstacle == Obstacle.NOT_STARTED ? timeout / 4 : timeout;
@@ -100,7 +100,7 @@ final class DrainTimeouts {
     }
 
     /** Proposes a command unless it is in flight. A later poll repeats one that fails. */
-    void propose(Command command, Consumer<List<Change>> ifEffective) {
+    public void propose(Command command, Consumer<List<Change>> ifEffective) {
         if (proposed.add(command)) {
             context.commands().submit(loop, command, "", false, outcome -> {
                 proposed.remove(command);

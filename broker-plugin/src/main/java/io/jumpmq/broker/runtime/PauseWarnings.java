@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * Reports the paused keys that a ring change takes from this node's queues, for every kind of change. A pause stays in its
  * queue, so the key's new queue delivers it. On the catalog's loop.
  */
-final class PauseWarnings {
+public final class PauseWarnings {
     /** One look at the queues serves all changes of this period. */
     private static final long DELAY_MILLIS = 200;
 
@@ -52,7 +52,7 @@ final class PauseWarnings {
     }
 
     /** A queue's new leader has recovered pauses. Their keys may have left while no leader could report it. From any loop. */
-    void recovered(Loop from, QueueRecord queue) {
+    public void recovered(Loop from, QueueRecord queue) {
         from.send(loop, this::lookBack, queue);
     }
 

@@ -159,7 +159,8 @@ public final class Publisher {
                         queue.isHolding() ? vhost.exchange(String.valueOf(queue.delayedExchange())) : null;
                 if (delayed != null) {
                     vhost.routeDue(delayed, message, rerouting);
-                    Forwarder.queues(rerouting)
+                    rerouting
+                            .queueStream()
                             .map(due -> due.settings().deduplication().ids())
                             .forEach(sources::add);
                 }

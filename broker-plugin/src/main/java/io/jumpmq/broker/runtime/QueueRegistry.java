@@ -32,13 +32,14 @@ import org.jspecify.annotations.Nullable;
 public final class QueueRegistry {
     private final QueueContext context;
     private final QueuePlacement placement;
+    private final RunningQueue.Factory leaders;
     private final List<WriteBehind> writeBehinds;
     private final DrainRounds rounds;
     private final DrainProbes probes;
     private final PauseWarnings pauses;
 
     /** The queues that run here, by their ids. */
-    private final Map<Long, LocalQueue> local = new ConcurrentHashMap<>();
+    private final Map<Long, RunningQueue> local = new ConcurrentHashMap<>();
 
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
@@ -56,7 +57,9 @@ public final class QueueRegistry {
             MemoryBudget memory,
             Backpressure backpressure,
             BrokerCounters counters,
-            QueuePlacement placement) {
+            QueuePlacement placement,
+            RunningQueue.Factory leaders) {
+        this.leaders = leaders;
         this.placement = placement;
         this.writeBehinds = loops.stream()
                 .map(loop -> new WriteBehind(loop, memory.limitBytes() / loops.size()))
@@ -87,7 +90,7 @@ public final class QueueRegistry {
 
     /** A queue has a new epoch, or one change less to wait for. */
     public void drainsChanged(QueueRecord queue) {
-        LocalQueue leader = local.get(queue.site().id());
+        RunningQueue leader = local.get(queue.site().id());
         if (leader != null) {
             leader.drainsChanged(context.commands().loop());
         }
@@ -105,11 +108,11 @@ public final class QueueRegistry {
         pauses.changing(vhost, ring);
     }
 
-    PauseWarnings pauses() {
+    public PauseWarnings pauses() {
         return pauses;
     }
 
-    DrainProbes probes() {
+    public DrainProbes probes() {
         return probes;
     }
 
@@ -124,8 +127,8 @@ public final class QueueRegistry {
     public QueueLeader run(QueueRecord queue) {
         long storeId = queue.site().id();
         Loop loop = loopOf(queue);
-        LocalQueue leader =
-                new LocalQueue(context, queue, loop, listener -> context.store().open(storeId, loop, listener));
+        RunningQueue leader =
+                leaders.create(context, queue, loop, listener -> context.store().open(storeId, loop, listener));
         leader.startAlone(context.store().recovered(storeId, queue.settings()));
         return register(storeId, leader);
     }
@@ -145,10 +148,10 @@ public final class QueueRegistry {
 
     /** Creates and registers a queue's leader. The caller starts it, and passes the log's callbacks on to it. */
     public QueueLeader lead(QueueRecord queue, long storeId, MessageLog log) {
-        return register(storeId, new LocalQueue(context, queue, loopOf(queue), listener -> log));
+        return register(storeId, leaders.create(context, queue, loopOf(queue), listener -> log));
     }
 
-    private QueueLeader register(long storeId, LocalQueue leader) {
+    private QueueLeader register(long storeId, RunningQueue leader) {
         context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
         local.put(storeId, leader);
         return leader;
@@ -175,7 +178,7 @@ public final class QueueRegistry {
 
     /** How many paused keys an elastic queue has. Empty unless it runs on this node and has recovered its pauses. */
     public OptionalLong pausedKeys(QueueRecord queue) {
-        LocalQueue leader = queue.isElastic() ? local.get(queue.site().id()) : null;
+        RunningQueue leader = queue.isElastic() ? local.get(queue.site().id()) : null;
         return leader == null ? OptionalLong.empty() : leader.pausedKeys();
     }
 
@@ -206,12 +209,12 @@ public final class QueueRegistry {
 
     /** Has the queues look for consumers that hang or limit their throughput. Any thread; every few seconds. */
     public void reviewConsumers() {
-        local.values().forEach(LocalQueue::reviewConsumers);
+        local.values().forEach(RunningQueue::reviewConsumers);
     }
 
     /** Pages out what the queues can, under memory pressure. */
     public void pageOut() {
-        local.values().forEach(LocalQueue::pageOut);
+        local.values().forEach(RunningQueue::pageOut);
     }
 
     /**
@@ -221,10 +224,10 @@ public final class QueueRegistry {
      */
     public CompletableFuture<?> stopForwarding() {
         isForwarding = false;
-        return awaitEach(LocalQueue::whenForwarded);
+        return awaitEach(RunningQueue::whenForwarded);
     }
 
-    boolean isForwarding() {
+    public boolean isForwarding() {
         return isForwarding;
     }
 
@@ -234,12 +237,12 @@ public final class QueueRegistry {
      * @return completed when all earlier ones are confirmed; another node would send an unconfirmed one again
      */
     public CompletableFuture<?> stopConfirming() {
-        return awaitEach(LocalQueue::stopConfirming);
+        return awaitEach(RunningQueue::stopConfirming);
     }
 
-    private CompletableFuture<?> awaitEach(BiConsumer<LocalQueue, Runnable> step) {
+    private CompletableFuture<?> awaitEach(BiConsumer<RunningQueue, Runnable> step) {
         List<CompletableFuture<?>> all = new ArrayList<>();
-        for (LocalQueue queue : local.values()) {
+        for (RunningQueue queue : local.values()) {
             CompletableFuture<?> done = new CompletableFuture<>();
             all.add(done);
             step.accept(queue, () -> done.complete(null));
@@ -262,10 +265,10 @@ public final class QueueRegistry {
     /** Each queue's {@code x-expires} counts from now. */
     public void resumeExpiry() {
         isExpirySuspended = false;
-        local.values().forEach(LocalQueue::renewLease);
+        local.values().forEach(RunningQueue::renewLease);
     }
 
-    boolean isExpirySuspended() {
+    public boolean isExpirySuspended() {
         return isExpirySuspended;
     }
 
@@ -294,7 +297,7 @@ public final class QueueRegistry {
         events = receiver;
     }
 
-    void report(QueueRecord queue, QueueEvent event) {
+    public void report(QueueRecord queue, QueueEvent event) {
         events.accept(queue, event);
     }
 
@@ -303,7 +306,7 @@ public final class QueueRegistry {
         writeBehinds.forEach(WriteBehind::disable);
     }
 
-    WriteBehind writeBehind(Loop loop) {
+    public WriteBehind writeBehind(Loop loop) {
         return writeBehinds.get(loop.index());
     }
 }

@@ -1,0 +1,59 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.queue.backlog.Backlog;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * Where each epoch begins in a queue: a barrier is the position of its tail when it learnt of the epoch. The queue's loop
+ * changes them; any thread reads.
+ */
+final class Barriers {
+    private final NavigableMap<Long, Long> positions = new ConcurrentSkipListMap<>();
+    private long lastEpoch;
+
+    /** 0 without a barrier. On the queue's loop. */
+    long lastEpoch() {
+        return lastEpoch;
+    }
+
+    /** The first position of this epoch or a later one; {@link Backlog#NO_GATE} if the queue knows none. */
+    long positionOf(long epoch) {
+        Map.Entry<Long, Long> barrier = positions.ceilingEntry(epoch);
+        return barrier == null ? Backlog.NO_GATE : barrier.getValue();
+    }
+
+    /** The last epoch that begins at or before a position; 0 if there is none. */
+    long lastEpochUpTo(long position) {
+        return positions.entrySet().stream()
+                .takeWhile(barrier -> barrier.getValue() <= position)
+                .mapToLong(Map.Entry::getKey)
+                .reduce(0, Math::max);
+    }
+
+    void add(long epoch, long position) {
+        assert epoch > lastEpoch && positions.values().stream().allMatch(earlier -> earlier <= position)
+                : "the barrier of epoch " + epoch + " at " + position + " does not follow " + positions;
+        positions.put(epoch, position);
+        lastEpoch = epoch;
+    }
+
+    void removeBefore(long epoch) {
+        positions.headMap(epoch).clear();
+    }
+
+    /** The stored format: the epoch and position of each, ascending, in 8 bytes each. */
+    byte[] encode() {
+        ByteBuffer out = ByteBuffer.allocate(positions.size() * 2 * Long.BYTES);
+        positions.forEach((epoch, position) -> out.putLong(epoch).putLong(position));
+        return out.array();
+    }
+
+    void restore(byte[] encoded) {
+        for (ByteBuffer in = ByteBuffer.wrap(encoded); in.hasRemaining(); ) {
+            add(in.getLong(), in.getLong());
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Claimable;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Decides which of the claims in a group of resumptions are granted, and gives their messages to the claimants. */
+final class Claims {
+    /** The later epoch wins. In one epoch, a consumer that holds the message wins against a settlement that came before. */
+    private static final Comparator<Resumption.Claim> STRENGTH = Comparator.comparingLong(Resumption.Claim::epoch)
+            .thenComparing(claim -> claim.consumer() != Resumption.Claim.NO_CONSUMER);
+
+    private final Claimable core;
+    private final long oldestEpoch;
+
+    /** The strongest claim to each position. */
+    private final Map<Long, Resumption.Claim> strongest = new HashMap<>();
+
+    /** @param oldestEpoch claims from earlier epochs are void, because their positions may name other messages now */
+    Claims(Claimable core, long oldestEpoch, List<PendingResumption> group) {
+        this.core = core;
+        this.oldestEpoch = oldestEpoch;
+        for (PendingResumption pending : group) {
+            for (Resumption.Claim claim : pending.resumption.claims()) {
+                strongest.merge(
+                        claim.position(), claim, (one, other) -> STRENGTH.compare(one, other) >= 0 ? one : other);
+            }
+        }
+    }
+
+    /**
+     * Returns the attempt for each claim of a resumption, or {@link Resumed#GONE} or {@link Resumed#REFUSED}.
+     *
+     * @param consumers the resumption's consumers
+     */
+    List<Integer> grant(PendingResumption pending, List<QueueConsumer> consumers) {
+        Map<Long, Delivery> outstanding = new HashMap<>();
+        outstanding(pending.resumption.replaced()).forEach(delivery -> outstanding.put(delivery.position(), delivery));
+        List<Integer> attempts = new ArrayList<>();
+        for (Resumption.Claim claim : pending.resumption.claims()) {
+            QueueConsumer consumer =
+                    claim.consumer() == Resumption.Claim.NO_CONSUMER ? null : consumers.get(claim.consumer());
+            Delivery delivery = outstanding.get(claim.position());
+            Stored stored = pending.claimed.get(claim.position());
+            if (claim.epoch() < oldestEpoch) {
+                attempts.add(Resumed.REFUSED);
+            } else if (delivery != null) {
+                attempts.add(core.keep(delivery, consumer));
+            } else if (pending.isGone(claim.position())) {
+                attempts.add(core.holdBucket(claim, consumer));
+            } else if (stored != null && strongest.remove(claim.position(), claim)) {
+                attempts.add(core.claim(stored, consumer));
+            } else {
+                attempts.add(Resumed.REFUSED);
+            }
+        }
+        return attempts;
+    }
+
+    /** The deliveries of a broken lane. */
+    List<Delivery> outstanding(Resumption.Replaced replaced) {
+        List<Delivery> all = new ArrayList<>(replaced.deliveries());
+        all.addAll(core.heldBy(replaced.holder()));
+        return all;
+    }
+}

@@ -1,0 +1,148 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.flow.Signal;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.ArrayDeque;
+
+/**
+ * Answers the credit requests that reach a queue's leader, in order. On the queue's loop. A grant waits:
+ *
+ * <ul>
+ *   <li>until the queue's earlier writes are safe, if the store or a follower is behind;
+ *   <li>until an alarm ends, unless the queue is empty: dead letters that its consumers take may end the alarm;
+ *   <li>while the gate of an ordered ring holds more than the queue's length limit;
+ *   <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
+ * </ul>
+ */
+final class CreditGrants {
+    /** A queue whose consumers hold more than this does not count as empty. */
+    private static final long MAX_UNACKNOWLEDGED_BYTES = 4 << 20;
+
+    /** While consumers are behind, a grant is delayed by one step for each part of the window of this size. */
+    private static final int STEP_BYTES = 64 << 10;
+
+    private static final long STEP_MILLIS = 2;
+
+    private static final class Request {
+        final Runnable grant;
+        boolean awaitsLog;
+        boolean awaitsConsumers;
+
+        Request(Runnable grant) {
+            this.grant = grant;
+        }
+    }
+
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final MessageQueue core;
+    private final MessageLog log;
+    private final ConsumerLag lag = new ConsumerLag();
+    private final Signal.Watch alarmWatch;
+    private final ArrayDeque<Request> waiting = new ArrayDeque<>(0);
+    private boolean isGateFull;
+
+    CreditGrants(LeaderContext leader, MessageQueue core, MessageLog log) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.core = core;
+        this.log = log;
+        this.alarmWatch = context.backpressure().alarmChanges().watch(loop, this::grantDue);
+    }
+
+    void request(Runnable grant) {
+        Request request = new Request(grant);
+        waiting.add(request);
+        request.awaitsConsumers = lag.isBehind(core, loop.nowMillis());
+        request.awaitsLog = log.hasLaggingFollower() || (context.store().congestion() == Congestion.BUSY && writes());
+        if (request.awaitsConsumers) {
+            delay(request, queue.port().creditWindow() / STEP_BYTES);
+        }
+        if (request.awaitsLog) {
+            log.whenSafe(() -> {
+                request.awaitsLog = false;
+                grantDue();
+            });
+        }
+    }
+
+    /** Each step lasts longer when CPU is short, which is when consumers need more time. */
+    private void delay(Request request, int steps) {
+        if (steps > 0 && request.awaitsConsumers) {
+            loop.schedule(() -> delay(request, steps - 1), STEP_MILLIS);
+        } else {
+            request.awaitsConsumers = false;
+            grantDue();
+        }
+    }
+
+    private boolean writes() {
+        return queue.durable()
+                || core.figures().pagedOut() > 0
+                || core.deliveryMemory().hasReleasedBodies();
+    }
+
+    /** Called after each piece of the queue's work, including a request. */
+    void update() {
+        lag.sample(core, loop.nowMillis());
+        if (core.gate().isFull() != isGateFull) {
+            isGateFull = !isGateFull;
+            if (isGateFull) {
+                context.queues().report(queue, new QueueEvent.GateFull());
+            }
+        }
+        grantDue();
+    }
+
+    private void grantDue() {
+        while (!waiting.isEmpty() && isDue(waiting.element())) {
+            grantNext();
+        }
+    }
+
+    private boolean isDue(Request request) {
+        if (request.awaitsLog || (request.awaitsConsumers && lag.isBehind(core, loop.nowMillis()))) {
+            return false;
+        } else if (hasAlarm() && !isEmpty()) {
+            alarmWatch.start();
+            return false;
+        }
+        return !isGateFull;
+    }
+
+    /** Whether grants wait for an ordered ring's gate. Any thread; it may be a moment old. */
+    boolean isGateFull() {
+        return isGateFull;
+    }
+
+    /** Whether this node has an alarm, or a follower that confirms wait for. Any thread. */
+    boolean hasAlarm() {
+        return context.backpressure().congestion().isAlarm() || !log.alarm().isEmpty();
+    }
+
+    private boolean isEmpty() {
+        return core.ready() == 0 && core.figures().unacknowledgedBytes() <= MAX_UNACKNOWLEDGED_BYTES;
+    }
+
+    /** The leader has resigned, or the queue is deleted. */
+    void grantAll() {
+        while (!waiting.isEmpty()) {
+            grantNext();
+        }
+    }
+
+    private void grantNext() {
+        alarmWatch.stop();
+        Request request = waiting.remove();
+        request.awaitsConsumers = false;
+        request.grant.run();
+    }
+}

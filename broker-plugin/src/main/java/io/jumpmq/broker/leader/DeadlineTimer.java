@@ -1,0 +1,39 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.queue.MessageQueue;
+
+/** Keeps one timer for a queue's next deadline. On the queue's loop. */
+final class DeadlineTimer {
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+
+    private Timer timer = Timer.NONE;
+    private long dueMillis = NEVER;
+
+    DeadlineTimer(Loop loop, QueueMailbox mailbox, MessageQueue core) {
+        this.loop = loop;
+        this.mailbox = mailbox;
+        this.core = core;
+    }
+
+    /** Moves the timer to an earlier deadline. A later deadline, which each message may bring, waits until the timer fires. */
+    void update() {
+        long deadline = core.nextDeadline();
+        if (deadline < dueMillis) {
+            dueMillis = deadline;
+            long now = loop.nowMillis();
+            timer.cancel();
+            timer = mailbox.schedule(this::fire, deadline > now ? deadline - now : 0);
+        }
+    }
+
+    private void fire() {
+        dueMillis = NEVER;
+        core.tick(loop.nowMillis());
+    }
+}

@@ -1,0 +1,188 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingKey;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingHistory;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.stored.Remainder;
+import io.jumpmq.broker.runtime.DrainTimeouts;
+import io.jumpmq.broker.runtime.DrainTimeouts.Obstacle;
+import io.jumpmq.broker.runtime.QueueContext;
+import java.util.Set;
+
+/**
+ * Ends the {@linkplain Drain drains} of a queue for its leader, when they finish or stall. It polls, so that settlements
+ * cost nothing, and only while a drain can make progress. On the queue's loop.
+ */
+final class DrainWatch {
+    private static final long MAX_POLL_MILLIS = 100;
+
+    /** An epoch that the catalog lacks for this long may have been lost with it, in a power failure or a restore. */
+    private static final long CATALOG_LAG_MILLIS = 2_000;
+
+    private final QueueContext context;
+    private final VirtualHost vhost;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+    private final SafetyWaits safety;
+    private final Barriers barriers;
+    private final DrainTimeouts timeouts;
+    private volatile Remainder remainder;
+
+    // Times of the clock of the timeouts.
+    private long restartedAt;
+    private long progressAt;
+
+    /** What a lack of progress would mean. */
+    private Obstacle obstacle = Obstacle.STALLED;
+
+    private Timer timer = Timer.NONE;
+    private boolean isPolling;
+
+    // The last epoch that it has found drained, and the last for which that is safe. safeEpoch <= drainedEpoch.
+    private long drainedEpoch;
+    private long safeEpoch;
+
+    DrainWatch(LeaderContext leader, VirtualHost vhost, MessageQueue core, SafetyWaits safety, Barriers barriers) {
+        this.context = leader.node();
+        this.vhost = vhost;
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.core = core;
+        this.safety = safety;
+        this.barriers = barriers;
+        this.timeouts = new DrainTimeouts(context, loop);
+        this.remainder = core.remainder();
+    }
+
+    /** Any thread; a moment old while the queue has drains. */
+    Remainder remainder() {
+        return remainder;
+    }
+
+    /** The drains or barriers have changed. Polls at once, and then less and less often. */
+    void restart() {
+        restartedAt = timeouts.clock();
+        poll();
+    }
+
+    private void poll() {
+        timer.cancel();
+        if (queue.isDeleted()) {
+            return;
+        }
+        timeouts.advance(isPolling);
+        long sinceRestart = timeouts.clock() - restartedAt;
+        boolean isAhead = barriers.lastEpoch() > queue.epoch();
+        if (isAhead && sinceRestart >= CATALOG_LAG_MILLIS) {
+            propose(new Command.RaiseQueueEpoch(queue.vhost(), queue.name(), queue.id(), barriers.lastEpoch()));
+        }
+        isPolling = watchDrains() || isAhead;
+        if (isPolling) {
+            long delay =
+                    context.commands().isCutOff() ? MAX_POLL_MILLIS : Math.min(1 + sinceRestart / 8, MAX_POLL_MILLIS);
+            timer = mailbox.schedule(this::poll, delay);
+        }
+    }
+
+    /** Returns whether a drain can make progress before the next restart. */
+    private boolean watchDrains() {
+        long oldestRemoved = core.takeOldestRemoved();
+        long known = Math.min(queue.epoch(), barriers.lastEpoch());
+        Drain first = vhost.drains().firstOf(queue.id());
+        if (first == null || first.epoch() > known) {
+            startTimeout(Obstacle.STALLED);
+            return false;
+        }
+        remainder = core.remainder();
+        long settled = Math.min(known, lastSettledEpoch());
+        if (settled >= first.epoch()) {
+            awaitSafety(settled);
+        }
+        long awaited = vhost.drains().firstAwaitedBy(queue.id());
+        if (awaited < first.epoch() && awaited <= settled) {
+            startTimeout(Obstacle.NOT_STARTED);
+            return false;
+        } else if (oldestRemoved < barriers.positionOf(first.epoch())) {
+            startTimeout(Obstacle.STALLED);
+        }
+        if (first.epoch() > safeEpoch) {
+            timeouts.check(vhost, queue, first, obstacle, progressAt);
+            return true;
+        }
+        startTimeout(obstacle);
+        if (first.epoch() <= awaited) {
+            assert safeEpoch <= drainedEpoch : "epoch " + safeEpoch + " ends before it has drained";
+            propose(new Command.EndDrains(queue.vhost(), queue.id(), Math.min(safeEpoch, awaited)));
+        }
+        return true;
+    }
+
+    private void startTimeout(Obstacle expected) {
+        progressAt = timeouts.clock();
+        obstacle = expected;
+    }
+
+    /** The last epoch for which no message is left that a moved key could overtake. */
+    private long lastSettledEpoch() {
+        long epoch = barriers.lastEpochUpTo(remainder.oldest());
+        assert epoch <= drainedEpoch || !core.gate().hasReadyBefore(barriers.positionOf(epoch))
+                : "a ready message precedes the barrier of the drained epoch " + epoch;
+        return epoch < barriers.lastEpoch() && queue.isElastic() ? passParkedKeys(epoch) : epoch;
+    }
+
+    /** A paused or delayed key keeps a drain from ending only if that drain's change moves the key. */
+    private long passParkedKeys(long settled) {
+        long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
+        for (Drain drain : vhost.drains().ofQueue(queue.id())) {
+            if (drain.epoch() > limit) {
+                break;
+            } else if (drain.epoch() > Math.max(settled, drainedEpoch) && mayMoveParkedKey(drain)) {
+                return drain.epoch() - 1;
+            }
+        }
+        return Math.max(settled, limit);
+    }
+
+    /** True also if the ring's history no longer has the change. */
+    private boolean mayMoveParkedKey(Drain drain) {
+        ExchangeRecord exchange = vhost.exchange(drain.exchange());
+        if (exchange == null || !(exchange.router() instanceof ConsistentHashRouter ring)) {
+            return true;
+        }
+        return ring.history().stream()
+                .map(RingHistory.Entry::change)
+                .filter(change -> change.after().epoch() == drain.ringEpoch())
+                .noneMatch(change -> core.keys()
+                        .parkedBefore(barriers.positionOf(drain.epoch()))
+                        .allMatch(key ->
+                                RingKey.of(ring, queue, Set.of(queue), key).staysOrReturns(change)));
+    }
+
+    /** Until then, a restart or a failover could bring back a message or lose the barrier. */
+    private void awaitSafety(long epoch) {
+        if (epoch > drainedEpoch) {
+            drainedEpoch = epoch;
+            safety.add(
+                    () -> mailbox.send(loop, () -> {
+                        safeEpoch = Math.max(safeEpoch, epoch);
+                        restart();
+                    }),
+                    () -> {});
+        }
+    }
+
+    private void propose(Command command) {
+        timeouts.propose(command, changes -> {});
+    }
+}

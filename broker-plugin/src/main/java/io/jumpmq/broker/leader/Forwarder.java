@@ -1,0 +1,204 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Answer;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
+import io.jumpmq.broker.queue.backlog.ForwardOutput.Target;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.runtime.QueueContext;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes what leaves a queue for an exchange: dead letters, or delayed messages that are due. On the queue's loop.
+ */
+final class Forwarder {
+    /** Decides what becomes of a message that a target has not taken. */
+    interface Failures {
+        /**
+         * Returns whether to send the message again. If not, it counts the drop.
+         *
+         * @param queue null if the message has no route
+         */
+        boolean retries(PublishOutcome outcome, @Nullable QueueRecord queue);
+
+        /** {@link Publication#retriesRefusal}. */
+        default boolean retriesRefusal() {
+            return true;
+        }
+    }
+
+    private record QueueTarget(Forwarder forwarder, QueueRecord queue, Failures failures) implements Target {
+        @Override
+        public long id() {
+            return queue.id();
+        }
+
+        @Override
+        public boolean isStalled() {
+            return forwarder.credit.isStalled(queue.port());
+        }
+
+        @Override
+        public void send(Message message, Answer answer) {
+            forwarder.unanswered++;
+            forwarder.sendTo(
+                    queue.port(),
+                    message,
+                    failures.retriesRefusal(),
+                    (sent, outcome) -> forwarder.answer(answer, outcome, queue, failures));
+        }
+    }
+
+    private record NoRoute(Forwarder forwarder, Failures failures) implements Target {
+        @Override
+        public long id() {
+            return -1;
+        }
+
+        @Override
+        public void send(Message message, Answer answer) {
+            forwarder.unanswered++;
+            forwarder.answer(answer, PublishOutcome.UNROUTABLE, null, failures);
+        }
+    }
+
+    private static final long PAUSE_MILLIS = 500;
+
+    private final QueueContext context;
+    private final Catalog catalog;
+    private final MemoryBudget memory;
+
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final Runnable onCredit;
+    private final ForwardCredit credit;
+
+    private boolean awaitsCatalog;
+    private int unanswered;
+    private int pauses;
+    private Runnable onAllAnswered = () -> {};
+
+    /** @param onCredit called on any thread when messages may be sent again */
+    Forwarder(LeaderContext leader, Runnable onCredit) {
+        this.onCredit = onCredit;
+        this.context = leader.node();
+        this.catalog = context.commands().catalog();
+        this.memory = context.memory();
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.credit = new ForwardCredit(
+                context.backpressure().credits(loop), loop, leader.queue().isHolding(), onCredit);
+    }
+
+    /** The route of a message to these queues, of which there may be none. */
+    Route route(Message message, Stream<QueueRecord> queues, Failures failures) {
+        List<Target> targets = queues.<Target>map(queue -> new QueueTarget(this, queue, failures))
+                .toList();
+        return new Route(message, targets.isEmpty() ? List.of(new NoRoute(this, failures)) : targets);
+    }
+
+    /** Answers in a call of its own, because the queue's core may be at work. */
+    private void answer(Answer answer, PublishOutcome outcome, @Nullable QueueRecord queue, Failures failures) {
+        mailbox.send(
+                loop,
+                () -> {
+                    Result result = switch (outcome) {
+                        case ACCEPTED -> Result.DONE;
+                        case DELETED -> Result.DELETED;
+                        case UNROUTABLE, REFUSED, UNREACHABLE, STALE, UNKNOWN ->
+                            failures.retries(outcome, queue) ? Result.FAILED : Result.DONE;
+                    };
+                    answer.answered(result, loop.nowMillis());
+                    countAnswer();
+                },
+                this::countAnswer);
+    }
+
+    private void countAnswer() {
+        if (--unanswered == 0) {
+            onAllAnswered.run();
+        }
+    }
+
+    /** Sends a message that an operator moves. The answer comes in a call of its own. */
+    void transfer(QueuePort target, Message message, Receiver<PublishOutcome> answer) {
+        unanswered++;
+        Receiver<PublishOutcome> finish = outcome -> {
+            answer.receive(outcome);
+            countAnswer();
+        };
+        target.publish(
+                loop,
+                new Publication(
+                        message,
+                        0,
+                        0,
+                        /* retriesRefusal= */ true,
+                        1,
+                        loop,
+                        (sent, outcome) -> loop.send(loop, finish, outcome)));
+    }
+
+    /** Runs an action as soon as no message is in flight. */
+    void whenAllAnswered(Runnable action) {
+        onAllAnswered = action;
+        if (unanswered == 0) {
+            action.run();
+        }
+    }
+
+    private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
+        credit.spend(target, message.footprint());
+        long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
+        memory.add(bytes);
+        target.publish(loop, new Publication(message, 0, 0, retriesRefusal, 1, loop, (publication, outcome) -> {
+            memory.add(-bytes);
+            settlement.settled(publication, outcome);
+        }));
+    }
+
+    /** Whether another message may be sent. If not, an answer or a call of {@code onCredit} follows. */
+    boolean hasCredit() {
+        return !isPaused() && context.queues().isForwarding() && !mustAwaitCatalog() && !credit.isBlocked();
+    }
+
+    /** While a run of changes is only partly applied, the exchange may lack bindings. */
+    private boolean mustAwaitCatalog() {
+        if (!awaitsCatalog && catalog.isChanging()) {
+            awaitsCatalog = true;
+            context.commands().loop().submit(loop -> loop.submit(Forwarder::catalogChanged, this), loop);
+        }
+        return awaitsCatalog;
+    }
+
+    private void catalogChanged() {
+        awaitsCatalog = false;
+        onCredit.run();
+    }
+
+    boolean isPaused() {
+        return pauses > 0;
+    }
+
+    /** See {@link io.jumpmq.broker.queue.port.QueueLeader#pauseDeadLetters}. */
+    boolean pause() {
+        pauses++;
+        loop.schedule(
+                () -> {
+                    pauses--;
+                    onCredit.run();
+                },
+                PAUSE_MILLIS);
+        return unanswered == 0;
+    }
+}

@@ -1,0 +1,128 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.ConsumeOutcome;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** The consumers of a local queue, by the numbers that its port gives them. On the queue's loop, unless stated. */
+final class LocalConsumers {
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final MessageQueue core;
+    private final QueueDeletion deletion;
+    private final Map<Long, LocalConsumer> byNumber = new ConcurrentHashMap<>();
+    private final AtomicLong lastNumber = new AtomicLong();
+
+    LocalConsumers(QueueRecord queue, Loop loop, MessageQueue core, QueueDeletion deletion) {
+        this.queue = queue;
+        this.loop = loop;
+        this.core = core;
+        this.deletion = deletion;
+    }
+
+    /** Any thread. */
+    long nextNumber() {
+        return lastNumber.incrementAndGet();
+    }
+
+    void subscribe(long number, LocalConsumer consumer) {
+        ConsumeOutcome outcome = deletion.isOpen() ? core.check(consumer.consumer()) : whyClosed();
+        consumer.subscribed(outcome); // Before the first delivery.
+        if (outcome == ConsumeOutcome.ACCEPTED) {
+            byNumber.put(number, consumer);
+            core.add(consumer.consumer(), loop.nowMillis());
+        }
+    }
+
+    /** The answer to a subscription once the queue takes no consumers. */
+    ConsumeOutcome whyClosed() {
+        return queue.isDeleted() ? ConsumeOutcome.QUEUE_DELETED : ConsumeOutcome.QUEUE_UNREACHABLE;
+    }
+
+    /** Adds a consumer of an earlier leader without serving it yet. Returns its number, or {@link Resumed#REFUSED}. */
+    long join(LocalConsumer consumer) {
+        return core.join(consumer.consumer(), loop.nowMillis()) == ConsumeOutcome.ACCEPTED
+                ? register(consumer)
+                : Resumed.REFUSED;
+    }
+
+    /** Gives a suspended consumer another subscriber and a new number. Returns {@link Resumed#REFUSED} if it has left. */
+    long replace(long number, Loop from, Resumption.Consumer resumed) {
+        LocalConsumer old = byNumber.remove(number);
+        if (old == null) {
+            return Resumed.REFUSED;
+        }
+        LocalConsumer successor = old.successor(from, resumed.subscriber());
+        core.reattach(old.consumer(), successor, resumed.terms());
+        return register(successor);
+    }
+
+    private long register(LocalConsumer consumer) {
+        long number = nextNumber();
+        byNumber.put(number, consumer);
+        return number;
+    }
+
+    /** Null if it has left. */
+    @Nullable LocalConsumer get(long number) {
+        return byNumber.get(number);
+    }
+
+    /** See {@link QueuePort#serves}. Any thread. */
+    boolean serves(long number) {
+        QueueConsumer active = core.activeConsumer();
+        LocalConsumer known = byNumber.get(number);
+        return active == null
+                ? known == null || !known.consumer().standsBy()
+                : known != null && known.consumer() == active;
+    }
+
+    /** @param then runs when the consumer has left; if the queue goes with its last consumer, when that is deleted */
+    void unsubscribe(long number, Runnable then) {
+        LocalConsumer known = byNumber.remove(number);
+        if (known != null) {
+            core.remove(known.consumer(), loop.nowMillis());
+        }
+        deletion.consumersLeft(ConsumerExit.LEFT, then);
+    }
+
+    /** See {@link QueuePort#close}, and {@link #unsubscribe}. */
+    void close(List<Long> numbers, List<Delivery> unsettled, ConsumerExit exit, Runnable then) {
+        List<QueueConsumer> known = numbers.stream()
+                .map(byNumber::remove)
+                .filter(Objects::nonNull)
+                .map(LocalConsumer::consumer)
+                .toList();
+        if (exit == ConsumerExit.INTERRUPTED) {
+            core.remove(known, List.of(), loop.nowMillis());
+            core.settle(Settlement.RELEASE, unsettled, loop.nowMillis());
+        } else {
+            core.remove(known, unsettled, loop.nowMillis());
+        }
+        deletion.consumersLeft(exit, then);
+    }
+
+    /** Cancels all consumers because the queue gets another leader. */
+    void moved() {
+        byNumber.values().forEach(LocalConsumer::moved);
+        clear();
+    }
+
+    void clear() {
+        byNumber.clear();
+    }
+}

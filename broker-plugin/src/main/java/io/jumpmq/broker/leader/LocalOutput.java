@@ -1,0 +1,195 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.DelayOutput;
+import io.jumpmq.broker.queue.backlog.QueueOutput;
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.broker.runtime.DeathCounters.Strategy;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.DropReason;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Connects a queue's core to its node: dead letters, memory, counters and deletion. On the queue's loop. */
+final class LocalOutput implements QueueOutput, Forwarder.Failures {
+
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+
+    private final QueueMemory memory;
+    private final Forwarder forwarder;
+    private final Runnable wake;
+    private final @Nullable DelayOutput delays;
+    private final MessageQueue core;
+    private final QueueDeletion deletion;
+
+    /**
+     * Creates the core, too. Its {@code x-expires} counts from the update with which it starts.
+     *
+     * @param wake has the core tick soon
+     */
+    LocalOutput(LeaderContext leader, QueueMemory memory, MessageLog log, Runnable wake) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+
+        this.memory = memory;
+        this.forwarder = new Forwarder(leader, wake);
+        this.wake = wake;
+        this.delays = queue.isHolding() ? new DelayedPublisher(leader, forwarder) : null;
+        this.core = new MessageQueue(queue.name(), queue.settings(), this, log, 0);
+        this.deletion = new QueueDeletion(leader, core);
+    }
+
+    MessageQueue core() {
+        return core;
+    }
+
+    QueueDeletion deletion() {
+        return deletion;
+    }
+
+    @Override
+    public Route route(QueueEntry entry) {
+        return route(entry, new VirtualHost.Routing());
+    }
+
+    @Override
+    public Route reroute(QueueEntry entry) {
+        return route(entry, VirtualHost.Routing.uncounted());
+    }
+
+    private Route route(QueueEntry entry, VirtualHost.Routing routing) {
+        DeadLetter letter = DeadLetter.of(entry, queue.name(), core.settings(), loop.wallMillis());
+        return forwarder.route(letter.message(), targets(letter, routing), this);
+    }
+
+    private Stream<QueueRecord> targets(DeadLetter letter, VirtualHost.Routing routing) {
+        String exchangeName = core.settings().deadLetterExchange();
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        ExchangeRecord exchange = vhost == null || exchangeName == null ? null : vhost.exchange(exchangeName);
+        if (vhost == null || exchange == null) {
+            return Stream.of();
+        }
+        vhost.routeOrDrop(exchange, letter.message(), routing);
+        return routing.queueStream().filter(target -> !letter.closesCycle(target.name()));
+    }
+
+    @Override
+    public boolean retries(PublishOutcome outcome, @Nullable QueueRecord target) {
+        DropReason failure = switch (outcome) {
+            case UNROUTABLE -> DropReason.DEAD_LETTER_UNROUTABLE;
+            case REFUSED -> DropReason.DEAD_LETTER_REFUSED;
+            default -> DropReason.DEAD_LETTER_UNREACHABLE;
+        };
+        boolean retries = core.settings().deadLettersAtLeastOnce()
+                || (failure == DropReason.DEAD_LETTER_UNREACHABLE && deletion.isOpen());
+        if (!retries) {
+            context.counters().drops().count(failure, queue, 1);
+        }
+        return retries;
+    }
+
+    @Override
+    public boolean retriesRefusal() {
+        return core.settings().deadLettersAtLeastOnce();
+    }
+
+    @Override
+    public void forwarded() {
+        if (core.settings().deadLettersAtLeastOnce()) {
+            context.counters().deaths(loop).confirmed();
+        }
+    }
+
+    @Override
+    public boolean hasCredit() {
+        return forwarder.hasCredit();
+    }
+
+    Forwarder forwarder() {
+        return forwarder;
+    }
+
+    @Override
+    public @Nullable DelayOutput delays() {
+        return delays;
+    }
+
+    @Override
+    public boolean reserve(long bytes, long outstandingBytes) {
+        return memory.reserve(bytes, outstandingBytes);
+    }
+
+    @Override
+    public long holdIds(long bytes) {
+        return memory.holdIds(bytes);
+    }
+
+    @Override
+    public void wake() {
+        wake.run();
+    }
+
+    @Override
+    public long keepBytes() {
+        return context.memory().keepBytes();
+    }
+
+    @Override
+    public int defaultDeliveryLimit() {
+        return context.queues().defaultDeliveryLimit();
+    }
+
+    @Override
+    public boolean isReplicated() {
+        return queue.replicas() != null;
+    }
+
+    @Override
+    public void died(DeathReason reason) {
+        QueueSettings settings = core.settings();
+        Strategy strategy = settings.deadLettersAtLeastOnce() ? Strategy.AT_LEAST_ONCE : Strategy.AT_MOST_ONCE;
+        context.counters()
+                .deaths(loop)
+                .died(settings.quorum(), settings.deadLetterExchange() == null ? Strategy.DISABLED : strategy, reason);
+    }
+
+    @Override
+    public void dropped(DeathReason reason) {
+        context.counters().drops().count(reason.dropReason(), queue, 1);
+    }
+
+    @Override
+    public void discardedDuplicate() {
+        context.counters().drops().count(DropReason.DUPLICATE, queue, 1);
+    }
+
+    @Override
+    public void report(QueueEvent event) {
+        context.queues().report(queue, event);
+    }
+
+    @Override
+    public boolean mayStoreState() {
+        return context.commands().catalog().cluster().allKnow(ClusterRecord.STATE_RECORDS);
+    }
+
+    @Override
+    public void unused(UnusedReason reason) {
+        deletion.unused(reason);
+    }
+}

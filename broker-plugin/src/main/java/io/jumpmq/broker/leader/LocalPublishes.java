@@ -1,0 +1,188 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.log.PublishTicket;
+import io.jumpmq.broker.queue.port.NumberedPublish;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.settings.QueueSettings;
+import io.jumpmq.broker.queue.stored.Stamp;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.DropReason;
+
+/** Feeds publishes to a local queue, and answers those that it cannot take or has had before. On the queue's loop. */
+final class LocalPublishes {
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+    private final QueueDeletion deletion;
+    private final Stamps stamps;
+    private final SavedStamps saved;
+    private final RingGate gate;
+    private final SafetyWaits safety;
+
+    private boolean isConfirming = true;
+
+    final Receiver<Message> unconfirmed = this::publish;
+    final Receiver<Publication> confirmed = this::publish;
+    final Receiver<NumberedPublish> numbered = this::publish;
+
+    LocalPublishes(
+            LeaderContext leader,
+            MessageQueue core,
+            QueueDeletion deletion,
+            Stamps stamps,
+            RingGate gate,
+            SafetyWaits safety) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.core = core;
+        this.deletion = deletion;
+        this.stamps = stamps;
+        this.saved = new SavedStamps(leader, core);
+        this.gate = gate;
+        this.safety = safety;
+    }
+
+    /** To be called after each piece of the queue's work. */
+    void update() {
+        saved.update();
+    }
+
+    /** Turns away all later publishes that need an answer. */
+    void stopConfirming() {
+        isConfirming = false;
+    }
+
+    private void publish(Message message) {
+        if (!mailbox.isOpen()) {
+            mailbox.run(() -> publish(message), this::drop, message.footprint());
+        } else if (deletion.isOpen()) {
+            core.publish(message, null, loop.nowMillis());
+            mailbox.worked();
+        } else {
+            drop();
+        }
+    }
+
+    private void publish(Publication publication) {
+        if (!mailbox.isOpen()) {
+            mailbox.run(() -> publish(publication), () -> turnAway(publication), publication.footprint());
+        } else if (!isConfirming || !deletion.isOpen()) {
+            turnAway(publication);
+        } else if (gate.refuses(publication.route())) {
+            refuseRoute(publication);
+        } else {
+            core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
+            mailbox.worked();
+        }
+    }
+
+    private void publish(NumberedPublish publish) {
+        Publication publication = publish.publication();
+        Stamps.History history = stamps.of(publish.origin());
+        if (!mailbox.isOpen()) {
+            mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
+        } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
+            stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
+            turnAway(publication);
+        } else {
+            history.recall(saved);
+            answer(publish, history);
+        }
+    }
+
+    private void answer(NumberedPublish publish, Stamps.History history) {
+        Publication publication = publish.publication();
+        if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
+            if (publish.resent() && core.isDuplicate(publication.message(), loop.nowMillis())) {
+                // An earlier leader has had it. The window discards it, where another queue would deliver it again.
+                core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
+            } else {
+                history.refuseRoute(publish.number());
+                refuseRoute(publication);
+            }
+        } else if (history.isNew(publish.number())) {
+            enqueue(publish, history);
+        } else if (history.wasTaken(publish.number())) {
+            safety.add(
+                    () -> publication.answer(loop, PublishOutcome.ACCEPTED),
+                    () -> publication.answer(loop, PublishOutcome.UNKNOWN));
+        } else {
+            publication.answer(loop, PublishOutcome.REFUSED);
+        }
+    }
+
+    /** Not a publish that a length limit may have refused: the queue may have taken a later one of its key. */
+    private boolean mayReroute(long number, Stamps.History history) {
+        return history.isNew(number)
+                || (!history.wasTaken(number) && core.settings().overflow() == QueueSettings.Overflow.DROP_HEAD);
+    }
+
+    /** Waits until the barrier is safe. A successor without it would take the next publish by the same route. */
+    private void refuseRoute(Publication publication) {
+        safety.add(() -> publication.answer(loop, PublishOutcome.STALE), () -> turnAway(publication));
+    }
+
+    private void enqueue(NumberedPublish publish, Stamps.History history) {
+        Publication publication = publish.publication();
+        history.take(publish.number());
+        Stamp stored = queue.replicas() == null ? null : history.stamp(); // Only a later leader would read it.
+        if (stored != null) {
+            saved.taking(history);
+        }
+        Ticket ticket = publish.awaitsSafety() ? new Ticket(publication, loop) : null;
+        if (!core.publish(publication.message(), stored, publish.resent(), ticket, loop.nowMillis())) {
+            history.refuseFull();
+        }
+        if (ticket == null) {
+            publication.answer(loop, PublishOutcome.ACCEPTED); // The queue has counted a refusal as a drop.
+        }
+        mailbox.worked();
+    }
+
+    private void drop() {
+        context.counters()
+                .drops()
+                .count(queue.isDeleted() ? DropReason.QUEUE_DELETED : DropReason.UNREACHABLE, queue, 1);
+    }
+
+    private void turnAway(Publication publication) {
+        publication.answer(loop, queue.isDeleted() ? PublishOutcome.DELETED : PublishOutcome.UNREACHABLE);
+    }
+
+    private record Ticket(Publication publication, Loop loop) implements PublishTicket {
+        @Override
+        public void accepted() {
+            publication.answer(loop, PublishOutcome.ACCEPTED);
+        }
+
+        @Override
+        public void refused() {
+            publication.answer(loop, PublishOutcome.REFUSED);
+        }
+
+        @Override
+        public void abandoned() {
+            publication.answer(loop, PublishOutcome.UNKNOWN);
+        }
+
+        @Override
+        public int unconfirmed() {
+            return publication.unconfirmed();
+        }
+
+        @Override
+        public boolean retriesRefusal() {
+            return publication.retriesRefusal();
+        }
+    }
+}

@@ -1,0 +1,602 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.leader.QueueMailbox.Hold;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.log.WriteBehindLog;
+import io.jumpmq.broker.queue.port.Browsed;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.DeleteResult;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.DeliveryHolder;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.port.NumberedPublish;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.Subscriber;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stored.LogListener;
+import io.jumpmq.broker.queue.stored.Remainder;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.runtime.RunningQueue;
+import io.jumpmq.metrics.DropReason;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The port of a queue that runs on this node. It carries each call to the queue's loop, and there to the part that handles it. */
+public final class LocalQueue implements RunningQueue {
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final WriteBehindLog log;
+    private final QueueMailbox mailbox;
+    private final QueueMemory memory;
+    private final LocalOutput output;
+    private final MessageQueue core;
+    private final QueueDeletion deletion;
+    private final DeadlineTimer timer;
+    private final SafetyWaits safety;
+    private final QueueRequests requests;
+    private final RingGate gate;
+    private final LocalPublishes publishes;
+    private final LocalConsumers consumers;
+    private final PendingGets gets;
+    private final CreditGrants grants;
+    private final Resumptions resumptions;
+    private final Receiver<Delivery> acknowledge = this::acknowledge;
+
+    /** Messages up to this position may have been delivered; set when the queue resigns. */
+    private long seen = Long.MAX_VALUE;
+
+    private boolean isStarted;
+
+    /** From the end of its recovery until it resigns. */
+    private volatile boolean isServing;
+
+    /** See {@link RunningQueue.Factory}. */
+    public LocalQueue(QueueContext context, QueueRecord queue, Loop loop, Function<LogListener, MessageLog> open) {
+        this.context = context;
+        this.queue = queue;
+        this.loop = loop;
+        this.log = new WriteBehindLog(open.apply(this), context.queues().writeBehind(loop));
+        this.mailbox = new QueueMailbox(loop, context.memory(), this::afterWork);
+        LeaderContext leader = new LeaderContext(context, queue, loop, mailbox);
+        this.memory = new QueueMemory(context.memory(), this::wake);
+        this.output = new LocalOutput(leader, memory, log, this::wake);
+        this.core = output.core();
+        this.deletion = output.deletion();
+        this.timer = new DeadlineTimer(loop, mailbox, core);
+        this.safety = new SafetyWaits(log);
+        this.requests = new QueueRequests(loop, mailbox, deletion, safety);
+        this.gate = new RingGate(leader, core, safety);
+        Stamps stamps = new Stamps();
+        this.publishes = new LocalPublishes(leader, core, deletion, stamps, gate, safety);
+        this.consumers = new LocalConsumers(queue, loop, core, deletion);
+        this.gets = new PendingGets(core, loop);
+        this.grants = new CreditGrants(leader, core, log);
+        this.resumptions = new Resumptions(leader, log, core, consumers, stamps);
+        if (queue.settings().quorum()) {
+            log.stop();
+        }
+    }
+
+    private void afterWork() {
+        if (mailbox.isOpen()) {
+            gets.answer();
+            grants.update();
+            publishes.update();
+        }
+        memory.update(core);
+        timer.update();
+    }
+
+    /** Wakes the queue's loop only if there are messages to recover, a deadline to set, or an elastic queue's rates to measure. */
+    @Override
+    public void startAlone(Recovered recovered) {
+        if (Recovered.NOTHING.equals(recovered)
+                && core.nextDeadline() == Long.MAX_VALUE
+                && !queue.isElastic()
+                && queue.epoch() == 0) {
+            isStarted = true;
+            isServing = true;
+            resumptions.start(0);
+            mailbox.openUnused();
+        } else {
+            context.commands().catalog().afterChanges(() -> loop.submit(found -> start(found, 0), recovered));
+        }
+    }
+
+    // Leadership, on the queue's loop.
+
+    @Override
+    public void start(Recovered recovered, long firstPosition) {
+        if (!mailbox.isClosed() && deletion.isOpen()) {
+            core.publishFrom(firstPosition);
+            core.update(queue.settings(), loop.nowMillis());
+            core.recover(recovered, loop.nowMillis(), () -> serve(firstPosition));
+        }
+    }
+
+    private void serve(long firstPosition) {
+        if (!mailbox.isClosed()) {
+            isStarted = true;
+            isServing = true;
+            if (queue.isElastic() && core.keys().figures().pausedKeys() > 0) {
+                context.queues().pauses().recovered(loop, queue);
+            }
+            gate.start();
+            resumptions.start(firstPosition);
+            mailbox.release(Hold.START);
+        }
+    }
+
+    @Override
+    public void continueFrom(long firstPosition) {
+        core.publishFrom(firstPosition);
+    }
+
+    @Override
+    public long nextPosition() {
+        return core.nextPosition();
+    }
+
+    @Override
+    public void whenResumed(Runnable action) {
+        resumptions.whenResumed(action);
+    }
+
+    @Override
+    public boolean mayBeDeleted() {
+        return !deletion.isOpen();
+    }
+
+    @Override
+    public boolean pauseDeadLetters() {
+        return output.forwarder().pause();
+    }
+
+    @Override
+    public void dismissConsumers() {
+        mailbox.run(() -> {
+            consumers.moved();
+            core.dismissConsumers(loop.nowMillis());
+        });
+    }
+
+    @Override
+    public void logEverything(boolean on) {
+        if (!mailbox.isClosed()) {
+            core.logEverything(on);
+        }
+    }
+
+    @Override
+    public long resign() {
+        if (!mailbox.isClosed()) {
+            isServing = false;
+            log.stop();
+            seen = isStarted ? Math.min(core.noteSeen(), core.nextPosition() - 1) : seen;
+            consumers.moved();
+            gets.turnAway();
+            grants.grantAll();
+            resumptions.refuse(new QueueReply.NotLeader<>());
+            mailbox.close();
+        }
+        return seen;
+    }
+
+    @Override
+    public void abandon() {
+        resign();
+        core.abandon();
+        release();
+    }
+
+    private void release() {
+        safety.abandon();
+        grants.grantAll();
+        memory.update(core);
+        memory.close();
+    }
+
+    @Override
+    public void deleted(Loop from) {
+        from.send(loop, Runnable::run, (Runnable) () -> {
+            long dropped = core.delete();
+            if (queue.isDeleted()) {
+                context.counters().drops().count(DropReason.QUEUE_DELETED, queue, dropped);
+            }
+            release();
+            consumers.clear();
+            resumptions.refuse(new QueueReply.Unreachable<>());
+            deletion.deleted();
+            gets.answer();
+        });
+    }
+
+    @Override
+    public void whenForwarded(Runnable done) {
+        loop.submit(output.forwarder()::whenAllAnswered, done);
+    }
+
+    @Override
+    public void stopConfirming(Runnable done) {
+        ReplicaSet set = queue.replicas();
+        if (set != null && set.minimum() > 1) {
+            done.run();
+            return;
+        }
+        loop.submit(Runnable::run, (Runnable) () -> {
+            publishes.stopConfirming();
+            checkpoint(loop, reply -> done.run());
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> noteSeen() {
+        CompletableFuture<Long> answer = new CompletableFuture<>();
+        loop.submit(this::stop, answer);
+        return answer;
+    }
+
+    private void stop(CompletableFuture<Long> answer) {
+        if (!isStarted || mailbox.isClosed()) {
+            answer.complete(seen);
+            return;
+        }
+        log.stop();
+        long kept = queue.isRecoverable() ? core.figures().persistent() : 0;
+        context.counters()
+                .drops()
+                .count(DropReason.SHUTDOWN, queue, core.statistics().messages() - kept);
+        answer.complete(core.noteSeen());
+    }
+
+    // Origins.
+
+    @Override
+    public void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer) {
+        from.send(loop, resumptions::add, new PendingResumption(loop, from, resumption, answer));
+    }
+
+    @Override
+    public void laneLost(Loop from, long origin) {
+        from.send(loop, resumptions::laneLost, origin);
+    }
+
+    @Override
+    public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
+        requests.ask(from, answer, () -> {
+            long next = core.nextPosition();
+            requests.answerWhenSafe(from, answer, () -> {
+                core.durable(next - 1); // Confirms precede the answer.
+                return next;
+            });
+        });
+    }
+
+    // Messages in.
+
+    @Override
+    public void publish(Loop from, Message message) {
+        from.send(loop, publishes.unconfirmed, message);
+    }
+
+    @Override
+    public void publish(Loop from, Publication publication) {
+        from.send(loop, publishes.confirmed, publication);
+    }
+
+    @Override
+    public void publish(Loop from, NumberedPublish publish) {
+        from.send(loop, publishes.numbered, publish);
+    }
+
+    @Override
+    public boolean isHere() {
+        return true;
+    }
+
+    @Override
+    public int creditWindow() {
+        return grants.hasAlarm() ? 0 : LOCAL_WINDOW_BYTES;
+    }
+
+    @Override
+    public String alarm() {
+        return log.alarm();
+    }
+
+    @Override
+    public void requestCredit(Loop from, Runnable grant) {
+        Runnable answer = () -> loop.send(from, Runnable::run, grant);
+        mailbox.send(from, () -> grants.request(answer), answer);
+    }
+
+    // Messages out.
+
+    @Override
+    public long subscribe(Loop from, Subscription terms, Subscriber subscriber) {
+        long number = consumers.nextNumber();
+        LocalConsumer consumer = new LocalConsumer(loop, from, terms, subscriber);
+        mailbox.send(
+                from, () -> consumers.subscribe(number, consumer), () -> consumer.subscribed(consumers.whyClosed()));
+        return number;
+    }
+
+    @Override
+    public void credit(Loop from, long consumer, int count, boolean drain) {
+        sendTo(from, consumer, known -> core.credit(known.consumer(), count, drain, loop.nowMillis()));
+    }
+
+    @Override
+    public void requireCredit(Loop from, long consumer, boolean required) {
+        sendTo(from, consumer, known -> {
+            known.creditRequired(required); // Before what it delivers by the new rule.
+            core.requireCredit(known.consumer(), required, loop.nowMillis());
+        });
+    }
+
+    @Override
+    public void setPrefetch(Loop from, long consumer, int prefetch) {
+        sendTo(from, consumer, known -> core.setPrefetch(known.consumer(), prefetch, loop.nowMillis()));
+    }
+
+    @Override
+    public void written(Loop from, long consumer, int bytes) {
+        sendTo(from, consumer, known -> core.written(known.consumer(), bytes, loop.nowMillis()));
+    }
+
+    @Override
+    public void suspend(Loop from, long consumer) {
+        sendTo(from, consumer, known -> known.consumer().suspend());
+    }
+
+    /** Sends work for a consumer, which is dropped if that has left. */
+    private void sendTo(Loop from, long consumer, Consumer<LocalConsumer> work) {
+        mailbox.send(from, () -> {
+            LocalConsumer known = consumers.get(consumer);
+            if (known != null) {
+                work.accept(known);
+            }
+        });
+    }
+
+    @Override
+    public void unsubscribe(Loop from, long consumer, Receiver<Long> ended) {
+        Runnable answer = () -> loop.send(from, ended, consumer);
+        mailbox.send(from, () -> consumers.unsubscribe(consumer, answer), answer);
+    }
+
+    @Override
+    public void close(
+            Loop from, List<Long> leaving, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
+        Runnable answer = () -> loop.send(from, closed, unsettled.size());
+        mailbox.send(from, () -> consumers.close(leaving, unsettled, exit, answer), answer);
+    }
+
+    @Override
+    public boolean serves(long consumer) {
+        return consumers.serves(consumer);
+    }
+
+    @Override
+    public void annotate(Loop from, Delivery delivery, MessageHeader header) {
+        mailbox.send(from, () -> core.annotate(delivery, header));
+    }
+
+    @Override
+    public void settle(Loop from, Settlement how, Delivery delivery) {
+        if (how == Settlement.ACK) {
+            from.send(loop, acknowledge, delivery); // It comes for each message, so it allocates nothing.
+        } else {
+            settle(from, how, List.of(delivery));
+        }
+    }
+
+    @Override
+    public void settle(Loop from, Settlement how, List<Delivery> settled) {
+        mailbox.send(from, () -> core.settle(how, settled, loop.nowMillis()));
+    }
+
+    @Override
+    public void assign(Loop from, List<Delivery> deliveries, DeliveryHolder holder) {
+        mailbox.send(from, () -> core.claims().assign(deliveries, holder));
+    }
+
+    @Override
+    public void settleAll(Loop from, Settlement how, DeliveryHolder holder) {
+        mailbox.send(from, () -> core.settle(how, core.claims().heldBy(holder), loop.nowMillis()));
+    }
+
+    private void acknowledge(Delivery delivery) {
+        if (mailbox.isOpen()) {
+            core.acknowledge(delivery, loop.nowMillis());
+            afterWork();
+        } else {
+            mailbox.run(() -> acknowledge(delivery));
+        }
+    }
+
+    @Override
+    public void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer) {
+        requests.ask(from, answer, () -> gets.add(new PendingGets.Get(from, noAck, answer)));
+    }
+
+    @Override
+    public void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer) {
+        requests.ask(
+                from,
+                answer,
+                () -> core.browse(position, page -> loop.send(from, answer, new QueueReply.Answered<>(page))));
+    }
+
+    @Override
+    public void transfer(
+            Loop from,
+            Stored message,
+            Message returned,
+            QueuePort target,
+            Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
+        new Transfer(requests, core, output.forwarder(), from, answer).start(message, returned, target);
+    }
+
+    // The queue as a whole.
+
+    @Override
+    public String name() {
+        return queue.name();
+    }
+
+    @Override
+    public QueueFigures figures() {
+        return core.figures();
+    }
+
+    @Override
+    public void stat(Loop from, Receiver<QueueReply<QueueStat>> answer) {
+        requests.describe(from, answer, core::stat);
+    }
+
+    @Override
+    public void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
+        requests.describe(from, answer, () -> core.statistics().snapshot(loop.nowMillis()));
+    }
+
+    @Override
+    public KeyOperations keys() {
+        return new LocalKeys(core.keys(), loop, requests);
+    }
+
+    @Override
+    public @Nullable ElasticFigures elasticFigures() {
+        return core.statistics().elasticFigures();
+    }
+
+    @Override
+    public void remainder(Loop from, Receiver<QueueReply<Remainder>> answer) {
+        requests.ask(from, answer, () -> {
+            Remainder left = core.remainder();
+            requests.answerWhenSafe(from, answer, () -> left);
+        });
+    }
+
+    @Override
+    public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
+        requests.ask(from, answer, () -> {
+            int purged = core.purge();
+            context.counters().drops().count(DropReason.PURGED, queue, purged);
+            if (queue.replicas() == null) {
+                loop.send(from, answer, new QueueReply.Answered<>(purged));
+            } else {
+                requests.answerWhenSafe(from, answer, () -> purged);
+            }
+        });
+    }
+
+    @Override
+    public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        requests.ask(from, answer, () -> deletion.request(request, reply -> loop.send(from, answer, reply)));
+    }
+
+    @Override
+    public void touch(Loop from) {
+        mailbox.send(from, () -> core.touch(loop.nowMillis()));
+    }
+
+    @Override
+    public void settingsChanged(Loop from) {
+        mailbox.send(from, () -> core.update(queue.settings(), loop.nowMillis()));
+    }
+
+    @Override
+    public void renewLease() {
+        mailbox.submit(() -> core.touch(loop.nowMillis()));
+    }
+
+    @Override
+    public void reviewConsumers() {
+        if (queue.isElastic() || core.unacknowledged() > 0) { // A stale count only postpones the review.
+            loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
+        }
+    }
+
+    @Override
+    public OptionalLong pausedKeys() {
+        boolean wasServing = isServing;
+        long count = core.keys().figures().pausedKeys();
+        return wasServing && isServing ? OptionalLong.of(count) : OptionalLong.empty();
+    }
+
+    @Override
+    public void drainsChanged(Loop from) {
+        mailbox.send(from, gate::follow);
+    }
+
+    @Override
+    public long messagesBefore(long epoch) {
+        return gate.messagesBefore(epoch);
+    }
+
+    @Override
+    public boolean isGateFull() {
+        return grants.isGateFull();
+    }
+
+    @Override
+    public void pageOut() {
+        mailbox.submit(() -> core.pageOut(0));
+    }
+
+    /** Memory or credit for dead letters is available again. Any thread. */
+    private void wake() {
+        mailbox.submit(() -> core.tick(loop.nowMillis()));
+    }
+
+    // The log's answers.
+
+    @Override
+    public void durable(long position) {
+        log.durable(position);
+        core.durable(position);
+    }
+
+    @Override
+    public void loaded(Loaded loaded) {
+        mailbox.submit(() -> {
+            if (!loaded.stops()) {
+                context.counters()
+                        .drops()
+                        .count(DropReason.DAMAGED, queue, loaded.unreadable().size());
+            }
+            core.loaded(loaded, loop.nowMillis());
+        });
+    }
+
+    @Override
+    public String toString() {
+        return queue.toString();
+    }
+}

@@ -1,0 +1,280 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.leader.QueueMailbox.Hold;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.UnusedReason;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.DeleteRequest;
+import io.jumpmq.broker.queue.port.DeleteResult;
+import io.jumpmq.broker.queue.port.DeleteResult.Status;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Deletes a local queue on request, by {@code x-expires} or by auto-delete. The queue decides, because only its loop can check a
+ * condition and stop accepting messages in one step; the catalog records the decision afterwards. Belongs to the queue's loop.
+ *
+ * <pre>
+ * OPEN     -> PROPOSED  the conditions hold; all further work for the queue waits
+ * PROPOSED -> DELETED   the catalog applied the deletion; the waiting work finds the queue deleted
+ * PROPOSED -> OPEN      the catalog refused; the waiting work continues
+ * PROPOSED -> IN_DOUBT  the catalog timed out and may still apply it; the queue is unreachable
+ * IN_DOUBT -> DELETED   the proposal, or a retry of it, was applied
+ * IN_DOUBT -> OPEN      the catalog refused a retry
+ * OPEN     -> DELETED   the catalog deleted it with its connection, node or virtual host
+ * </pre>
+ */
+final class QueueDeletion {
+    private static final long RETRY_MILLIS = 5_000;
+
+    /** How long a non-durable auto-delete queue waits for an interrupted consumer to return. A durable one waits indefinitely. */
+    private static final long RETURN_MILLIS = 60_000;
+
+    /** How long a deletion waits for dead letters that are being loaded, and how often it checks. */
+    private static final long LOAD_TIMEOUT_MILLIS = 5_000;
+
+    private static final long LOAD_CHECK_MILLIS = 5;
+
+    private enum State {
+        OPEN,
+        PROPOSED,
+        IN_DOUBT,
+        DELETED
+    }
+
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop ownerLoop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+
+    private State state = State.OPEN;
+
+    /** Counts the times that the queue fell out of use, so that a timer can recognise that it is outdated. */
+    private int disuses;
+
+    /** Set while the last consumer of an auto-delete queue leaves. */
+    private boolean hasLostLastConsumer;
+
+    QueueDeletion(LeaderContext leader, MessageQueue core) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.ownerLoop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.core = core;
+    }
+
+    /** Whether the queue accepts messages and consumers. */
+    boolean isOpen() {
+        return state == State.OPEN;
+    }
+
+    /** A deletion passes the queue's keys on at once, although consumers may still be processing its deliveries. */
+    private DeleteRequest keepingOrder(DeleteRequest request) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return request.ifEmpty() && vhost != null && vhost.hasOrderedKeys(queue)
+                ? request.countingDeliveries()
+                : request;
+    }
+
+    /** Deletes the queue if the request's conditions hold. */
+    void request(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        afterDeadLetters(
+                LOAD_TIMEOUT_MILLIS, () -> decide(request, answer), () -> answer.receive(new QueueReply.NotLeader<>()));
+    }
+
+    /** A message that was rejected just before the deletion is still dead-lettered, although its body must be loaded first. */
+    private void afterDeadLetters(long timeoutMillis, Runnable action, Runnable ifResigned) {
+        if (timeoutMillis > 0 && core.isLoadingDeadLetters()) {
+            Runnable again = () -> afterDeadLetters(timeoutMillis - LOAD_CHECK_MILLIS, action, ifResigned);
+            ownerLoop.schedule(() -> mailbox.run(again, ifResigned, 0), LOAD_CHECK_MILLIS);
+        } else {
+            action.run();
+        }
+    }
+
+    private void decide(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
+        if (!isOpen()) {
+            answer.receive(new QueueReply.Unreachable<>());
+            return;
+        }
+        DeleteResult result = keepingOrder(request).check(core.stat(), core.unacknowledged(), queue.move() != null);
+        if (result.status() != Status.DELETED) {
+            answer.receive(new QueueReply.Answered<>(result));
+            return;
+        }
+        propose(request.user(), outcome -> {
+            if (isApplied(outcome)) {
+                answer.receive(new QueueReply.Answered<>(result));
+            } else if (isOpen() && outcome instanceof Outcome.Refused && queue.replicas() != null) {
+                answer.receive(new QueueReply.NotLeader<>());
+            } else {
+                Status status = isOpen() ? Status.NO_QUORUM : Status.IN_DOUBT;
+                answer.receive(new QueueReply.Answered<>(DeleteResult.failed(status, cause(outcome))));
+            }
+        });
+    }
+
+    /** The core has fallen out of use. If its last consumer has left, {@link #consumersLeft} follows. */
+    void unused(UnusedReason reason) {
+        if (reason == UnusedReason.EXPIRED) {
+            deleteIfStillUnused(reason, disuses);
+        } else {
+            hasLostLastConsumer = true;
+        }
+    }
+
+    /** Runs {@code then} at once, or, if an auto-delete queue has lost its last consumer, once it is deleted or known to stay. */
+    void consumersLeft(ConsumerExit exit, Runnable then) {
+        if (!hasLostLastConsumer) {
+            then.run();
+            return;
+        }
+        hasLostLastConsumer = false;
+        disuses++;
+        if (exit == ConsumerExit.LEFT) {
+            afterDeadLetters(LOAD_TIMEOUT_MILLIS, () -> deleteUnused(UnusedReason.LAST_CONSUMER_GONE, then), then);
+            return;
+        }
+        if (!queue.durable()) {
+            deleteUnusedLater(UnusedReason.LAST_CONSUMER_GONE, RETURN_MILLIS);
+        }
+        then.run();
+    }
+
+    private void deleteUnused(UnusedReason reason, Runnable then) {
+        if (!isOpen()
+                || !core.isUnused(reason)
+                || (reason == UnusedReason.EXPIRED && context.queues().isExpirySuspended())) {
+            then.run();
+            return;
+        }
+        propose("", outcome -> {
+            if (isOpen()) {
+                deleteUnusedLater(reason, RETRY_MILLIS);
+            }
+            then.run();
+        });
+    }
+
+    private void deleteUnusedLater(UnusedReason reason, long delayMillis) {
+        int disuse = disuses;
+        mailbox.schedule(() -> deleteIfStillUnused(reason, disuse), delayMillis);
+    }
+
+    private void deleteIfStillUnused(UnusedReason reason, int disuse) {
+        if (reason == UnusedReason.EXPIRED || disuse == disuses) {
+            deleteUnused(reason, () -> {});
+        }
+    }
+
+    /** @param then runs in the new state, before the waiting work */
+    private void propose(String user, Receiver<Outcome> then) {
+        state = State.PROPOSED;
+        mailbox.hold(Hold.DELETION);
+        Command deletion = command();
+        submit(deletion, user, outcome -> {
+            if (state == State.PROPOSED && !isApplied(outcome)) {
+                boolean mayBeApplied = outcome instanceof Outcome.Unknown || outcome instanceof Outcome.Failed;
+                state = mayBeApplied ? State.IN_DOUBT : State.OPEN;
+                retryWhileInDoubt(deletion, user);
+            }
+            then.receive(outcome);
+            if (state != State.PROPOSED) {
+                mailbox.release(Hold.DELETION);
+            }
+        });
+    }
+
+    /** A refusal means that the epoch has ended, so the first proposal cannot be applied any more either. */
+    private void retryWhileInDoubt(Command deletion, String user) {
+        if (state == State.IN_DOUBT) {
+            mailbox.schedule(
+                    () -> submit(deletion, user, outcome -> {
+                        if (state == State.IN_DOUBT && outcome instanceof Outcome.Refused) {
+                            state = State.OPEN;
+                        }
+                        retryWhileInDoubt(deletion, user);
+                    }),
+                    RETRY_MILLIS);
+        }
+    }
+
+    /** With replicas, the catalog refuses it in a later epoch: a deposed leader must not delete a queue that only it finds empty. */
+    private Command command() {
+        ReplicaSet set = queue.replicas();
+        if (set == null) {
+            return new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
+        }
+        boolean isCurrent = core.nextPosition() >= set.firstPosition(); // The catalog may be ahead of this loop.
+        return new Command.DeleteLedQueue(queue.vhost(), queue.name(), queue.id(), set.epoch() - (isCurrent ? 0 : 1));
+    }
+
+    private void submit(Command deletion, String user, Receiver<Outcome> then) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        boolean hasDeliveries = core.unacknowledged() > 0;
+        List<Drain> awaited = vhost == null ? List.of() : vhost.drains().awaitedOf(queue.id());
+        context.commands().submit(ownerLoop, deletion, user, !user.isEmpty(), outcome -> {
+            if (hasDeliveries && !outcome.changes().isEmpty()) {
+                recordLostOrder(awaited, outcome.changes());
+            }
+            then.receive(outcome);
+        });
+    }
+
+    /** The queue's keys have passed to other queues of its ordered rings, while consumers still have its deliveries. */
+    private void recordLostOrder(List<Drain> awaited, List<Change> deletion) {
+        List<Drain> drains = new ArrayList<>(awaited);
+        for (Change change : deletion) {
+            if (change instanceof Change.DrainBegun begun
+                    && begun.drain().queueId() == queue.id()
+                    && begun.drain().isAwaited()) {
+                drains.add(begun.drain());
+            }
+        }
+        drains.stream()
+                .map(Drain::exchange)
+                .distinct()
+                .forEach(ring -> context.queues().report(queue, new QueueEvent.DeliveriesOvertaken(ring)));
+        if (!drains.isEmpty() && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            Command record = new Command.RecordLostOrder(queue.vhost(), drains, LostOrder.Cause.DELETED);
+            context.commands().submit(ownerLoop, record, "", false, outcome -> {});
+        }
+    }
+
+    private boolean isApplied(Outcome outcome) {
+        return queue.isDeleted() && !(outcome instanceof Outcome.Failed);
+    }
+
+    private static String cause(Outcome outcome) {
+        if (outcome instanceof Outcome.NoQuorum refused) {
+            return refused.why();
+        } else if (outcome instanceof Outcome.Unknown unknown) {
+            return unknown.why();
+        }
+        return "the catalog could not record the deletion";
+    }
+
+    /** The catalog no longer has the queue on this node. */
+    void deleted() {
+        state = State.DELETED;
+        mailbox.closeTimers();
+        for (Hold hold : Hold.values()) {
+            mailbox.release(hold);
+        }
+    }
+}

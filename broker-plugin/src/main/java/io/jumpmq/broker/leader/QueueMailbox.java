@@ -1,0 +1,134 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.loop.Timers;
+import java.util.ArrayDeque;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** Brings work to a local queue's loop. Work waits, in order, while the queue is held, and is turned away once it has resigned. */
+final class QueueMailbox {
+    /** What the queue waits for. */
+    enum Hold {
+        START,
+        RESUMPTIONS,
+        /** The catalog's answer to a proposed deletion. */
+        DELETION
+    }
+
+    private record Waiting(Runnable work, Runnable ifClosed, int bytes) {}
+
+    private final Loop loop;
+    private final Timers timers;
+    private final MemoryBudget memory;
+    private final Runnable afterWork;
+    private final Receiver<Runnable> run = this::run;
+    private final Set<Hold> holds = EnumSet.of(Hold.START);
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
+    private boolean isOpen;
+    private boolean isClosed;
+
+    /** @param afterWork runs after each piece of work */
+    QueueMailbox(Loop loop, MemoryBudget memory, Runnable afterWork) {
+        this.loop = loop;
+        this.timers = new Timers(loop);
+        this.memory = memory;
+        this.afterWork = afterWork;
+    }
+
+    /** Sends work from a loop. A closed mailbox drops it. */
+    void send(Loop from, Runnable work) {
+        from.send(loop, run, work);
+    }
+
+    /** Sends work from a loop, and what a closed mailbox runs in its place. */
+    void send(Loop from, Runnable work, Runnable ifClosed) {
+        from.send(loop, sent -> run(sent, ifClosed, 0), work);
+    }
+
+    /** As {@link #send(Loop, Runnable)}, from any thread. */
+    void submit(Runnable work) {
+        loop.submit(run, work);
+    }
+
+    /** Opens it without a turn of the queue's loop, before other threads can reach it. */
+    void openUnused() {
+        holds.remove(Hold.START);
+        isOpen = holds.isEmpty();
+    }
+
+    // On the queue's loop.
+
+    /** Whether work may run at once. Per-message callers check this, and then call {@link #worked}, to avoid an allocation. */
+    boolean isOpen() {
+        return isOpen;
+    }
+
+    void worked() {
+        afterWork.run();
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    void run(Runnable work) {
+        run(work, () -> {}, 0);
+    }
+
+    /** @param bytes count against the memory watermark while the work waits */
+    void run(Runnable work, Runnable ifClosed, int bytes) {
+        if (isOpen) {
+            work.run();
+            worked();
+        } else if (isClosed) {
+            ifClosed.run();
+        } else {
+            waiting.add(new Waiting(work, ifClosed, bytes));
+            memory.add(bytes);
+        }
+    }
+
+    /** Runs work after a delay, unless the queue has resigned or been deleted by then. */
+    Timer schedule(Runnable work, long delayMillis) {
+        return timers.schedule(() -> run(work), delayMillis);
+    }
+
+    /** Cancels all scheduled work, now and later, so that no timer keeps a queue that has ended in the heap. */
+    void closeTimers() {
+        timers.close();
+    }
+
+    void hold(Hold reason) {
+        holds.add(reason);
+        isOpen = false;
+    }
+
+    /** Ends a hold, if it is in effect. After the last one, the waiting work runs. */
+    void release(Hold reason) {
+        if (holds.remove(reason) && holds.isEmpty() && !isClosed) {
+            isOpen = true;
+            worked();
+            runWaiting();
+        }
+    }
+
+    /** Turns away the waiting work, and all later work. */
+    void close() {
+        isOpen = false;
+        isClosed = true;
+        closeTimers();
+        runWaiting();
+    }
+
+    private void runWaiting() {
+        while ((isOpen || isClosed) && !waiting.isEmpty()) {
+            Waiting next = waiting.remove();
+            memory.add(-next.bytes);
+            run(next.work, next.ifClosed, 0);
+        }
+    }
+}

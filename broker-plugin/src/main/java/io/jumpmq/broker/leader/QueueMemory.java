@@ -1,0 +1,97 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.delivery.DeliveryMemory;
+
+/** One queue's account with the node's {@link MemoryBudget}, which pages the queue out. On the queue's loop. */
+final class QueueMemory {
+    private static final long STEP_BYTES = 64 << 10;
+
+    private final MemoryBudget budget;
+    private final Runnable onRelease;
+
+    private final Runnable onShortage = this::onShortage;
+
+    // What the budget counts for this queue: its deliveries with its loads, and everything else.
+    private long deliveryBytes;
+    private long otherBytes;
+
+    /** Whether the budget will wake it when deliveries must release their bodies. */
+    private volatile boolean awaitsShortage;
+
+    private long idBytes;
+
+    /** @param onRelease has the queue tick; called on any thread when a refused reservation may succeed */
+    QueueMemory(MemoryBudget budget, Runnable onRelease) {
+        this.budget = budget;
+        this.onRelease = onRelease;
+    }
+
+    /** See {@link MemoryBudget#reserve}. */
+    boolean reserve(long bytes, long outstandingBytes) {
+        boolean isGranted = budget.reserve(bytes, outstandingBytes, onRelease);
+        deliveryBytes += isGranted ? bytes : 0;
+        return isGranted;
+    }
+
+    /** See {@code QueueOutput.holdIds}. */
+    long holdIds(long bytes) {
+        long before = idBytes;
+        idBytes = bytes;
+        return budget.resizeIds(before, bytes);
+    }
+
+    /** The queue has been deleted or abandoned. */
+    void close() {
+        budget.cancel(onRelease);
+        budget.deliveryShortages().cancel(onShortage);
+    }
+
+    private void onShortage() {
+        awaitsShortage = false;
+        onRelease.run();
+    }
+
+    /** Called after each piece of the queue's work. */
+    void update(MessageQueue queue) {
+        boolean isAlarmed =
+                queue.takeMayPageOut() && budget.isSpent(); // The alarm has paged out only what was ready then.
+        long keep = isAlarmed ? 0 : budget.keepBytes();
+        if (isAlarmed || queue.statistics().heldFootprint() > keep) {
+            queue.pageOut(keep);
+        }
+        DeliveryMemory deliveries = queue.deliveryMemory();
+        if (!awaitsShortage && deliveries.footprint() >= STEP_BYTES && !budget.isShortForDeliveries()) {
+            awaitsShortage = true;
+            budget.deliveryShortages().await(onShortage);
+        }
+        deliveries.setReleasesBodies(budget.isShortForDeliveries());
+        if (report(deliveries.footprint(), queue.statistics().footprint()) || deliveries.isThrottled()) {
+            throttle(deliveries);
+        }
+    }
+
+    /** Returns whether the change was large enough to report. */
+    private boolean report(long forDeliveries, long footprint) {
+        long deliveryChange = forDeliveries - deliveryBytes;
+        long otherChange = footprint - forDeliveries - otherBytes;
+        long change = Math.abs(deliveryChange) + Math.abs(otherChange);
+        if (change < STEP_BYTES && (footprint != 0 || change == 0)) {
+            return false;
+        }
+        deliveryBytes += deliveryChange;
+        otherBytes += otherChange;
+        budget.add(otherChange, deliveryChange);
+        return true;
+    }
+
+    /** Messages that are in memory wait for the same condition as those that must be loaded. */
+    private void throttle(DeliveryMemory deliveries) {
+        boolean wasThrottled = deliveries.isThrottled();
+        deliveries.setThrottled(!budget.reserve(0, deliveries.footprint(), onRelease));
+        if (wasThrottled && !deliveries.isThrottled()) {
+            onRelease.run();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.QueueReply;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Carries requests to a local queue's loop, and their answers back. */
+record QueueRequests(Loop loop, QueueMailbox mailbox, QueueDeletion deletion, SafetyWaits safety) {
+    /** Sends a request whose work answers it. A queue that has resigned answers without doing the work. */
+    <R> void ask(Loop from, Receiver<QueueReply<R>> answer, Runnable work) {
+        mailbox.send(from, work, () -> loop.send(from, answer, new QueueReply.NotLeader<>()));
+    }
+
+    <R> void answerWhenSafe(Loop from, Receiver<QueueReply<R>> answer, Supplier<R> value) {
+        Runnable fail = () -> loop.send(from, answer, new QueueReply.Unreachable<>());
+        if (deletion.isOpen()) {
+            safety.add(() -> loop.send(from, answer, new QueueReply.Answered<>(value.get())), fail);
+        } else {
+            fail.run();
+        }
+    }
+
+    <R> void describe(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
+        ask(from, answer, () -> {
+            R value = deletion.isOpen() ? description.get() : null;
+            loop.send(from, answer, value == null ? new QueueReply.Unreachable<>() : new QueueReply.Answered<>(value));
+        });
+    }
+}

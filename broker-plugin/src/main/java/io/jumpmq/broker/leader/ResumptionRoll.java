@@ -1,0 +1,107 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.runtime.Claimants;
+import io.jumpmq.broker.runtime.QueueContext;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Tracks which origins have resumed with a leader, and waits for the others. The wait has no time limit: a node that
+ * is slow to answer may have consumers that still work on their deliveries. On the queue's loop.
+ */
+final class ResumptionRoll {
+    /** A node may fail during the wait, so the roll is checked after this time, and at doubling intervals. */
+    private static final long FIRST_CHECK_MILLIS = 20;
+
+    private static final long MAX_CHECK_MILLIS = 320;
+
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final Map<NodeId, List<Origin>> resumed = new HashMap<>(0);
+    private final List<Runnable> waiting = new ArrayList<>(0);
+
+    ResumptionRoll(LeaderContext leader) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+    }
+
+    void resumed(Origin origin) {
+        remove(origin);
+        resumed.computeIfAbsent(origin.node(), node -> new ArrayList<>(origin.loops()))
+                .add(origin);
+        if (!waiting.isEmpty() && hasResumed(origin.node()) && missing().isEmpty()) {
+            List.copyOf(waiting).forEach(this::finish);
+        }
+    }
+
+    /** An origin's resumption no longer counts. */
+    void remove(Origin origin) {
+        List<Origin> ofNode = resumed.get(origin.node());
+        if (ofNode != null) {
+            ofNode.remove(origin);
+        }
+    }
+
+    /** Runs an action once all loops of all {@link Claimants} have resumed. */
+    void whenComplete(Runnable action) {
+        waiting.add(action);
+        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + Claimants.REQUEST_MILLIS);
+    }
+
+    private void check(Runnable action, long intervalMillis, long requestAtMillis) {
+        if (!waiting.contains(action)) {
+            return;
+        }
+        long now = loop.nowMillis();
+        Set<NodeId> missing = missing();
+        boolean isRequestDue = now >= requestAtMillis;
+        if (isRequestDue) {
+            missing.removeIf(node -> !context.queues().placement().requestResumption(node, queue));
+        }
+        if (missing.isEmpty()) {
+            finish(action);
+            return;
+        }
+        long nextRequestMillis = isRequestDue ? now + Claimants.REQUEST_MILLIS : requestAtMillis;
+        loop.schedule(
+                () -> check(action, Math.min(2 * intervalMillis, MAX_CHECK_MILLIS), nextRequestMillis),
+                Math.min(intervalMillis, nextRequestMillis - now));
+    }
+
+    private Set<NodeId> missing() {
+        Set<NodeId> nodes = Claimants.of(
+                context.commands().catalog(), context.queues().placement().visitors());
+        nodes.add(context.incarnation().node());
+        nodes.removeIf(this::hasResumed);
+        return nodes;
+    }
+
+    /** A node may have restarted with another number of loops. */
+    private boolean hasResumed(NodeId node) {
+        List<Origin> origins = resumed.getOrDefault(node, List.of());
+        BitSet loops = new BitSet();
+        origins.forEach(origin -> loops.set(origin.loop()));
+        return origins.stream().anyMatch(origin -> origin.loops() <= loops.nextClearBit(0));
+    }
+
+    private void finish(Runnable action) {
+        if (waiting.remove(action)) {
+            action.run();
+        }
+    }
+
+    /** Drops the waiting actions. */
+    void cancel() {
+        waiting.clear();
+    }
+}

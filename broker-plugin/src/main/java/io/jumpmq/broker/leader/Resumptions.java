@@ -1,0 +1,207 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.leader.QueueMailbox.Hold;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.port.ConsumerExit;
+import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Resumed;
+import io.jumpmq.broker.queue.port.Resumption;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.runtime.TransferLimits;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Attaches origins to a local queue, with their consumers, claims and stamps: see {@link LeaderPort#resume}. On the queue's loop.
+ *
+ * <p>A leader that follows another one holds all its work until the origins have resumed, and then applies their resumptions as one
+ * group. So no claimed message is delivered, expires or counts against a length limit meanwhile. Later resumptions are applied singly.
+ */
+final class Resumptions {
+    /** A consumer that joins the queue, and where its number goes in the answer. */
+    private record Joining(Resumption.Consumer resumed, LocalConsumer consumer, List<Long> numbers, int index) {}
+
+    private static final Comparator<Joining> LAST_SERVED = Comparator.<Joining>comparingLong(
+                    one -> one.resumed.servedEpoch())
+            .thenComparingInt(one -> one.resumed.terms().priority());
+
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageLog log;
+    private final MessageQueue core;
+    private final LocalConsumers consumers;
+    private final Stamps stamps;
+    private final ResumptionRoll roll;
+
+    /** By origin. */
+    private final Map<Long, PendingResumption> pending = new LinkedHashMap<>(0);
+
+    private boolean isStarted;
+    private boolean isCollecting;
+
+    /** The answer to all resumptions once the queue takes none. */
+    private @Nullable QueueReply<Resumed> refusal;
+
+    Resumptions(LeaderContext leader, MessageLog log, MessageQueue core, LocalConsumers consumers, Stamps stamps) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.log = log;
+        this.core = core;
+        this.consumers = consumers;
+        this.stamps = stamps;
+        this.roll = new ResumptionRoll(leader);
+    }
+
+    /** The queue has recovered its messages. It waits for resumptions if another leader served its consumers before. */
+    void start(long firstPosition) {
+        ReplicaSet set = queue.replicas();
+        isStarted = true;
+        if (set != null && (set.epoch() > Math.max(1, set.restartEpoch()) || firstPosition > set.firstPosition())) {
+            isCollecting = true;
+            mailbox.hold(Hold.RESUMPTIONS);
+            roll.whenComplete(() -> {
+                isCollecting = false;
+                apply(List.copyOf(pending.values()));
+                mailbox.release(Hold.RESUMPTIONS);
+            });
+        }
+        List.copyOf(pending.values()).forEach(this::read);
+    }
+
+    void add(PendingResumption resumption) {
+        if (refusal != null) {
+            resumption.answer(refusal);
+            return;
+        }
+        long origin = resumption.resumption.origin().id();
+        discard(origin);
+        pending.put(origin, resumption);
+        if (isStarted) {
+            read(resumption);
+        }
+    }
+
+    /** See {@link QueueLeader#laneLost}. */
+    void laneLost(long origin) {
+        if (!isStarted || isCollecting) {
+            discard(origin);
+        }
+    }
+
+    private void discard(long origin) {
+        PendingResumption obsolete = pending.remove(origin);
+        if (obsolete != null) {
+            obsolete.answer(new QueueReply.NotLeader<>());
+            roll.remove(obsolete.resumption.origin());
+        }
+    }
+
+    private void read(PendingResumption resumption) {
+        Origin origin = resumption.resumption.origin();
+        TransferLimits limits = context.queues().placement().limits();
+        resumption.read(log, limits, stamps.needsLog(origin) ? core.nextPosition() : 0, () -> {
+            if (isCollecting) {
+                roll.resumed(origin);
+            } else {
+                mailbox.run(() -> {
+                    apply(List.of(resumption));
+                    loop.send(loop, roll::resumed, origin); // An action that waits for the roll may resign.
+                });
+            }
+        });
+    }
+
+    /** See {@link QueueLeader#whenResumed}. */
+    void whenResumed(Runnable action) {
+        if (refusal == null) {
+            roll.whenComplete(action);
+        }
+    }
+
+    /** Gives this answer to the waiting resumptions and all later ones. */
+    void refuse(QueueReply<Resumed> reply) {
+        refusal = reply;
+        roll.cancel();
+        pending.values().forEach(resumption -> resumption.answer(reply));
+        pending.clear();
+    }
+
+    /** Applies those that are ready. The answers precede all deliveries. */
+    private void apply(List<PendingResumption> candidates) {
+        List<PendingResumption> group =
+                candidates.stream().filter(PendingResumption::isReady).toList();
+        ReplicaSet set = queue.replicas();
+        Claims claims = new Claims(core.claims(), oldestEpoch(set), group);
+        List<Joining> joining = new ArrayList<>();
+        List<Runnable> answers = new ArrayList<>();
+        for (PendingResumption one : group) {
+            pending.remove(one.resumption.origin().id());
+            stamps.resume(one.history);
+            List<Long> numbers = new ArrayList<>();
+            List<Integer> attempts = claims.grant(one, consumersOf(one, numbers, joining));
+            answers.add(() -> one.answer(new QueueReply.Answered<>(
+                    new Resumed(set == null ? 0 : set.epoch(), core.nextPosition(), List.copyOf(numbers), attempts))));
+        }
+        join(joining);
+        answers.forEach(Runnable::run);
+        for (PendingResumption one : group) {
+            Resumption.Replaced replaced = one.resumption.replaced();
+            if (!replaced.equals(Resumption.Replaced.NOTHING)) {
+                core.settle(Settlement.RELEASE, claims.outstanding(replaced), loop.nowMillis());
+                consumers.close(replaced.consumers(), List.of(), ConsumerExit.INTERRUPTED, () -> {});
+            }
+        }
+        core.tick(loop.nowMillis());
+    }
+
+    /** Until the catalog has recorded this node's start, its epoch does not tell which positions a restart has reused. */
+    private long oldestEpoch(@Nullable ReplicaSet set) {
+        return set != null && set.leader().equals(context.incarnation()) ? set.restartEpoch() : Long.MAX_VALUE;
+    }
+
+    /** Replaces the consumers that were suspended here, and adds the others to {@code joining}. */
+    private List<QueueConsumer> consumersOf(PendingResumption one, List<Long> numbers, List<Joining> joining) {
+        List<QueueConsumer> all = new ArrayList<>();
+        for (Resumption.Consumer resumed : one.resumption.consumers()) {
+            long number = consumers.replace(resumed.replaces(), one.from, resumed);
+            LocalConsumer consumer = consumers.get(number);
+            if (consumer == null) {
+                consumer = new LocalConsumer(loop, one.from, resumed.terms(), resumed.subscriber());
+                joining.add(new Joining(resumed, consumer, numbers, numbers.size()));
+            }
+            numbers.add(number);
+            all.add(consumer.consumer());
+        }
+        return all;
+    }
+
+    /** The consumer that was served last joins first, so that it stays the single active or the exclusive one. */
+    private void join(List<Joining> joining) {
+        joining.sort(Comparator.comparingLong(one -> one.resumed.subscribedMillis()));
+        joining.stream()
+                .filter(one -> one.resumed.servedEpoch() >= 0)
+                .max(LAST_SERVED)
+                .ifPresent(served -> {
+                    joining.remove(served);
+                    joining.add(0, served);
+                });
+        joining.forEach(one -> one.numbers.set(one.index, consumers.join(one.consumer)));
+    }
+}

@@ -1,0 +1,131 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.Drains;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.Gate;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.runtime.QueueContext;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue leader's part in the changes of ordered rings. It records a barrier for each new epoch, refuses publishes of
+ * older epochs, and keeps the queue's gate at the first barrier that waits for a {@link Drain}. On the queue's loop.
+ * Reasons: {@code docs/decisions/0021-ordered-rings.md}.
+ */
+final class RingGate {
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+    private final SafetyWaits safety;
+    private final Barriers barriers = new Barriers();
+    private final Gate gate;
+
+    /** Whether the gate has moved since the log got it. */
+    private boolean hasMoved;
+
+    /** Created with the first barrier. */
+    private volatile @Nullable DrainWatch watch;
+
+    RingGate(LeaderContext leader, MessageQueue core, SafetyWaits safety) {
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.core = core;
+        this.safety = safety;
+        this.gate = core.gate();
+    }
+
+    /** Continues from the barriers in the log, before the queue delivers anything. */
+    void start() {
+        barriers.restore(core.states().get(StateSlot.BARRIERS));
+        byte[] stored = core.states().get(StateSlot.GATE);
+        gate.restore(stored, barriers.positionOf(firstClosedEpoch()), loop.nowMillis());
+        hasMoved = stored.length == 0 ? gate.isClosed() : !Arrays.equals(stored, gate.encode());
+        mailbox.run(this::follow);
+    }
+
+    /** Whether a publish was routed by an older epoch than the queue knows. A newer epoch gets its barrier. */
+    boolean refuses(RouteStamp route) {
+        if (route.epoch() != RouteStamp.CURRENT && route.epoch() > barriers.lastEpoch()) {
+            addBarrier(route.epoch());
+            follow();
+        }
+        return route.epoch() < barriers.lastEpoch();
+    }
+
+    /** Follows the catalog. */
+    void follow() {
+        long known = queue.epoch();
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        if (vhost == null || queue.isDeleted() || Math.max(known, barriers.lastEpoch()) == 0) {
+            return;
+        } else if (known > barriers.lastEpoch()) {
+            addBarrier(known);
+        }
+        moveGate();
+        long awaited = vhost.drains().firstAwaitedBy(queue.id());
+        assert gate.position() <= barriers.positionOf(awaited) : "the gate has passed the awaited epoch " + awaited;
+        if (awaited != Long.MAX_VALUE) {
+            context.queues().probes().watch(loop, queue);
+        }
+        DrainWatch started = watch;
+        if (started == null) {
+            started = new DrainWatch(new LeaderContext(context, queue, loop, mailbox), vhost, core, safety, barriers);
+            watch = started;
+        }
+        started.restart();
+    }
+
+    private void addBarrier(long epoch) {
+        long firstClosed = firstClosedEpoch();
+        Drain first = drains().firstOf(queue.id());
+        barriers.removeBefore(first == null ? firstClosed : Math.min(firstClosed, first.epoch()));
+        barriers.add(epoch, core.nextPosition());
+        core.states().save(StateSlot.BARRIERS, barriers.encode());
+    }
+
+    private void moveGate() {
+        long before = gate.position();
+        long next = barriers.positionOf(firstClosedEpoch());
+        if (next != before) {
+            gate.moveTo(next, core.oldestPosition(), loop.nowMillis());
+            hasMoved = true;
+        }
+        if (hasMoved && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            hasMoved = false;
+            core.states().save(StateSlot.GATE, gate.encode());
+        }
+        if (next > before) {
+            core.tick(loop.nowMillis());
+        }
+    }
+
+    /** An epoch that this node's catalog lacks may have drains too. */
+    private long firstClosedEpoch() {
+        long unknown = queue.epoch() + 1;
+        return Math.min(unknown, drains().firstAwaitedBy(queue.id()));
+    }
+
+    private Drains drains() {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return vhost == null ? new Drains() : vhost.drains();
+    }
+
+    /** See {@link QueueLeader#messagesBefore}. Any thread. */
+    long messagesBefore(long epoch) {
+        DrainWatch started = watch;
+        return started == null
+                ? core.statistics().messages()
+                : started.remainder().before(barriers.positionOf(epoch));
+    }
+}

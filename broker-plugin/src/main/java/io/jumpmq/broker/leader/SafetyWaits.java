@@ -1,0 +1,37 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.queue.log.MessageLog;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Answers that wait until a queue's log is safe. Each is given once, also if the log never becomes safe. On the queue's loop. */
+final class SafetyWaits {
+    private final MessageLog log;
+
+    /** What to run for each wait if the leader ends first, by the wait's number. */
+    private final Map<Long, Runnable> waiting = new LinkedHashMap<>(0);
+
+    private long lastNumber;
+
+    SafetyWaits(MessageLog log) {
+        this.log = log;
+    }
+
+    /** Runs {@code ifSafe} once all that was done to the log is safe, or else {@code ifAbandoned}. */
+    void add(Runnable ifSafe, Runnable ifAbandoned) {
+        long number = ++lastNumber;
+        waiting.put(number, ifAbandoned);
+        log.whenSafe(() -> {
+            if (waiting.remove(number) != null) {
+                ifSafe.run();
+            }
+        });
+    }
+
+    void abandon() {
+        List<Runnable> all = List.copyOf(waiting.values());
+        waiting.clear();
+        all.forEach(Runnable::run);
+    }
+}

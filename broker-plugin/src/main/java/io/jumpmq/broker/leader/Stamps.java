@@ -1,0 +1,190 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.queue.port.Origin;
+import io.jumpmq.broker.queue.stored.Stamp;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * A leader's last {@link Stamp} of each origin, by which it recognizes publishes that are sent again. On the queue's loop.
+ *
+ * <p>It remembers one origin for each loop of each node, and {@value #MAX_ORIGINS} in all. Forgetting one is safe: its publishes are
+ * unreachable until it resumes, and then the log has its stamps.
+ */
+final class Stamps {
+    static final int MAX_ORIGINS = 4096;
+
+    /** More publishes than an origin's credit lets it leave unanswered. */
+    private static final int MAX_UNANSWERED = 1 << 16;
+
+    private static final int MAX_RUNS = 32;
+
+    /** Consecutive publishes that the queue has taken: those above one number, up to and including another. */
+    record Run(long after, long last) {}
+
+    /** What a later leader needs of a {@link History}. */
+    record Summary(long highest, long refused, List<Run> taken) {}
+
+    /** What a leader knows of one origin's publishes. */
+    static final class History {
+        final Origin origin;
+        private long highest;
+        private long refused;
+
+        /** The last publish that was refused for its route. It stays new until a later one is taken. */
+        private long stale;
+
+        /** The numbers that the log held at the origin's last resumption; kept only while a resend may need them. */
+        private @Nullable Roaring64NavigableMap live;
+
+        /** The numbers up to {@link #refused} that are known to have been taken, the oldest first. */
+        private final ArrayDeque<Run> taken = new ArrayDeque<>(0);
+
+        /** Whether the log has lost a message that may be one of this origin's. */
+        private boolean isDamaged;
+
+        private boolean hasRecalled;
+
+        History(Origin origin) {
+            this.origin = origin;
+        }
+
+        /** Takes note of a live message in the log. */
+        void read(@Nullable Stamp stamp) {
+            if (stamp != null && stamp.origin() == origin.id()) {
+                highest = Math.max(highest, stamp.number());
+                refused = Math.max(refused, stamp.refused());
+                live = live == null ? new Roaring64NavigableMap() : live;
+                live.addLong(stamp.number());
+            }
+        }
+
+        /** Whether the queue has yet to take or refuse this publish. */
+        boolean isNew(long number) {
+            return number > highest;
+        }
+
+        /** Whether a publish that is not new is in the queue, or has left it for good. If not, it may have been refused. */
+        boolean wasTaken(long number) {
+            return number > refused
+                    || (live != null && live.contains(number))
+                    || taken.stream().anyMatch(run -> run.after < number && number <= run.last);
+        }
+
+        /** Records a new publish. */
+        void take(long number) {
+            refuseUpTo(Math.min(stale, number - 1), highest);
+            highest = number;
+            live = null; // Resends come in order, so they are over.
+        }
+
+        /** The stamp of the last new publish. */
+        Stamp stamp() {
+            return new Stamp(origin.id(), highest, refused);
+        }
+
+        void refuseRoute(long number) {
+            stale = Math.max(stale, number);
+        }
+
+        /** The queue has refused the last publish. */
+        void refuseFull() {
+            refuseUpTo(highest, highest - 1);
+        }
+
+        /** The last publish, or one before it, may not have been taken. */
+        void refuseLast() {
+            refused = highest;
+            isDamaged = true;
+        }
+
+        /** Raises {@link #refused}, and remembers that the publishes since the previous refusal were taken. */
+        private void refuseUpTo(long number, long lastTaken) {
+            if (number > refused) {
+                addRun(new Run(refused, Math.min(number, lastTaken)));
+                refused = number;
+            }
+        }
+
+        private void addRun(Run run) {
+            if (run.last > run.after && !taken.contains(run)) {
+                taken.add(run);
+            }
+            while (taken.size() > MAX_RUNS || (!taken.isEmpty() && taken.element().last < highest - MAX_UNANSWERED)) {
+                taken.remove();
+            }
+        }
+
+        Summary summary() {
+            return new Summary(highest, refused, List.copyOf(taken));
+        }
+
+        /** Adds what another history of this origin has seen. */
+        private void merge(Summary other) {
+            refuseUpTo(other.refused, highest);
+            highest = Math.max(highest, other.highest);
+            if (!isDamaged) {
+                other.taken.forEach(this::addRun);
+                addRun(new Run(other.refused, Math.min(other.highest, refused)));
+            }
+        }
+
+        /** Adds, once, what an earlier leader has saved. A damaged message must not count as taken, so then it adds nothing. */
+        void recall(SavedStamps saved) {
+            Summary earlier = hasRecalled ? null : saved.of(origin.id());
+            hasRecalled = true;
+            if (earlier != null && !isDamaged) {
+                merge(earlier);
+            }
+        }
+    }
+
+    /** By origin, in the order of their last resumptions. */
+    private final Map<Long, History> histories = new LinkedHashMap<>(0);
+
+    /** Saves the lookup for all but the first publish of a batch. */
+    private @Nullable History last;
+
+    /** Null if the origin has not resumed. */
+    @Nullable History of(long origin) {
+        if (last == null || last.origin.id() != origin) {
+            last = histories.get(origin);
+        }
+        return last;
+    }
+
+    /** Makes an origin resume before its next publish. */
+    void forget(long origin) {
+        histories.remove(origin);
+        last = null;
+    }
+
+    /** Whether only the log can tell what became of an origin's publishes. */
+    boolean needsLog(Origin origin) {
+        History known = histories.get(origin.id());
+        return known == null || known.refused > 0;
+    }
+
+    /** An origin resumes, with what the log has of it. */
+    void resume(History read) {
+        Origin origin = read.origin;
+        History known = histories.remove(origin.id());
+        if (known != null) {
+            read.merge(known.summary());
+        }
+        read.live = read.refused == 0 ? null : read.live;
+        histories
+                .values()
+                .removeIf(other -> other.origin.loop() == origin.loop()
+                        && other.origin.node().equals(origin.node()));
+        if (histories.size() >= MAX_ORIGINS) {
+            histories.remove(histories.keySet().iterator().next());
+        }
+        histories.put(origin.id(), read);
+        last = read;
+    }
+}

@@ -1,0 +1,50 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.log.MessageLog;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** A queue's leader, with the calls that only the {@link QueueRegistry} makes. Any thread may call them, unless stated. */
+public interface RunningQueue extends QueueLeader {
+    /** Creates leaders. */
+    interface Factory {
+        /**
+         * Creates a leader that has not started.
+         *
+         * @param open opens the queue's log, which answers to the given listener
+         */
+        RunningQueue create(QueueContext context, QueueRecord queue, Loop loop, Function<LogListener, MessageLog> open);
+    }
+
+    /** Starts a queue without replicas, on the catalog's loop and before other threads can reach it. */
+    void startAlone(Recovered recovered);
+
+    /** See {@link QueueRegistry#stopForwarding}. */
+    void whenForwarded(Runnable done);
+
+    /** See {@link QueueRegistry#stopConfirming}. */
+    void stopConfirming(Runnable done);
+
+    /** See {@link QueueRegistry#noteSeen}. */
+    CompletableFuture<Long> noteSeen();
+
+    /** Restarts the queue's {@code x-expires}. */
+    void renewLease();
+
+    /** See {@link QueueRegistry#reviewConsumers}. */
+    void reviewConsumers();
+
+    /** See {@link QueueRegistry#pausedKeys}. */
+    OptionalLong pausedKeys();
+
+    /** See {@link QueueRegistry#drainsChanged}. Call it on the given loop. */
+    void drainsChanged(Loop from);
+
+    /** Pages out as many messages as possible, because memory is short. */
+    void pageOut();
+}
