@@ -49,6 +49,7 @@ public final class Broker {
     private final List<BrokerListener> listeners = new CopyOnWriteArrayList<>();
     private volatile @Nullable MessageFormat traceFormat;
     private volatile Routers routers = Routers.NONE;
+    private volatile ShovelWorkers shovels = ShovelWorkers.NONE;
 
     /** A broker without virtual hosts and users, all of whose queues run here. */
     public Broker(
@@ -171,6 +172,15 @@ public final class Broker {
     /** Makes this broker a router, or a node that serves routers. Before clients connect. */
     public void attach(Routers newRouters) {
         routers = newRouters;
+    }
+
+    /** The shovels that run on this node. */
+    public ShovelWorkers shovels() {
+        return shovels;
+    }
+
+    public void attach(ShovelWorkers workers) {
+        shovels = workers;
     }
 
     /** Adds a listener for catalog changes. */

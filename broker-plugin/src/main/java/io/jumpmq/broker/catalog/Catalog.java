@@ -111,6 +111,11 @@ public final class Catalog {
                 .toList();
     }
 
+    /** All shovels, in the order of their virtual hosts and names. */
+    public List<Shovel> shovels() {
+        return inOrder().stream().flatMap(vhost -> vhost.shovels().stream()).toList();
+    }
+
     /** A node's latest incarnation; null for an unknown node. */
     public @Nullable Incarnation incarnation(NodeId node) {
         return nodes.get(node);
@@ -274,6 +279,7 @@ public final class Catalog {
                 }
             }
             all.addAll(vhost.drains().snapshot(vhost.name()));
+            vhost.shovels().forEach(shovel -> all.add(new Change.ShovelSet(shovel)));
         }
         return all;
     }

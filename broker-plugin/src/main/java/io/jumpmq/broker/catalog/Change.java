@@ -355,6 +355,20 @@ public sealed interface Change {
         }
     }
 
+    record ShovelSet(Shovel shovel) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.shovelSet(this);
+        }
+    }
+
+    record ShovelDeleted(String vhost, String name) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.shovelDeleted(this);
+        }
+    }
+
     record GlobalParameterSet(String name, String value) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -622,6 +636,10 @@ public sealed interface Change {
         R topicPermissionCleared(TopicPermissionCleared change);
 
         R userLimitsSet(UserLimitsSet change);
+
+        R shovelSet(ShovelSet change);
+
+        R shovelDeleted(ShovelDeleted change);
 
         R globalParameterSet(GlobalParameterSet change);
 

@@ -269,6 +269,18 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean shovelSet(Change.ShovelSet set) {
+        vhost(set.shovel().vhost(), set).put(set.shovel());
+        return false;
+    }
+
+    @Override
+    public Boolean shovelDeleted(Change.ShovelDeleted deleted) {
+        vhost(deleted.vhost(), deleted).removeShovel(deleted.name());
+        return false;
+    }
+
+    @Override
     public Boolean globalParameterSet(Change.GlobalParameterSet set) {
         catalog.put(set);
         return false;

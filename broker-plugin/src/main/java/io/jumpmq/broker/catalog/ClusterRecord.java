@@ -257,6 +257,8 @@ public final class ClusterRecord {
             PlacementTag.requireProposable(set.policy(), this);
         } else if (command instanceof Command.SetVhostProtection) {
             DeletionProtection.requireSupported(this);
+        } else if (command instanceof Command.OfShovel) {
+            Shovel.requireSupported(this);
         }
     }
 

@@ -400,6 +400,32 @@ public sealed interface Command {
         }
     }
 
+    /** A command that nodes from before shovels cannot read. */
+    sealed interface OfShovel extends Command {}
+
+    /** Declares a shovel, or replaces the one of that name. */
+    record SetShovel(Shovel shovel) implements OfShovel {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.setShovel(this);
+        }
+    }
+
+    record DeleteShovel(String vhost, String name) implements OfShovel, InVirtualHost {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.deleteShovel(this);
+        }
+    }
+
+    /** Deletes a shovel that has reached its {@code src-delete-after}, unless it was replaced or deleted meanwhile. */
+    record FinishShovel(Shovel shovel) implements OfShovel {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.finishShovel(this);
+        }
+    }
+
     /** Makes a policy, or replaces the one of that name. */
     record SetPolicy(String vhost, Policy policy) implements InVirtualHost {
         @Override
@@ -667,6 +693,12 @@ public sealed interface Command {
         R setGlobalParameter(SetGlobalParameter command);
 
         R clearGlobalParameter(ClearGlobalParameter command);
+
+        R setShovel(SetShovel command);
+
+        R deleteShovel(DeleteShovel command);
+
+        R finishShovel(FinishShovel command);
 
         R setPolicy(SetPolicy command);
 

@@ -39,6 +39,7 @@ public final class VirtualHost {
     private volatile String tracedBy = "";
     private final Map<String, Policy> policies = new ConcurrentSkipListMap<>();
     private final Map<String, Policy> operatorPolicies = new ConcurrentSkipListMap<>();
+    private final Map<String, Shovel> shovels = new ConcurrentSkipListMap<>();
     final Map<String, ExchangeRecord> exchanges = new ConcurrentHashMap<>();
     public final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
 
@@ -142,6 +143,23 @@ public final class VirtualHost {
 
     void removePolicy(String policy, boolean operator) {
         (operator ? operatorPolicies : policies).remove(policy);
+    }
+
+    /** Its shovels, in the order of their names. */
+    public List<Shovel> shovels() {
+        return List.copyOf(shovels.values());
+    }
+
+    public @Nullable Shovel shovel(String shovel) {
+        return shovels.get(shovel);
+    }
+
+    void put(Shovel shovel) {
+        shovels.put(shovel.name(), shovel);
+    }
+
+    void removeShovel(String shovel) {
+        shovels.remove(shovel);
     }
 
     public String name() {

@@ -124,6 +124,8 @@ public final class ChangeCodec {
             .add(73, Change.DrainsBegun.class)
             .add(74, Change.DrainsEnded.class)
             .add(75, Change.OrderLost.class)
+            .add(80, Change.ShovelSet.class)
+            .add(81, Change.ShovelDeleted.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

@@ -78,7 +78,10 @@ public final class CommandCodec {
             .add(71, Command.ReleaseRing.class)
             .add(72, Command.RaiseQueueEpoch.class)
             .add(73, Command.TimeOutDrains.class)
-            .add(74, Command.RecordLostOrder.class);
+            .add(74, Command.RecordLostOrder.class)
+            .add(79, Command.SetShovel.class)
+            .add(80, Command.DeleteShovel.class)
+            .add(81, Command.FinishShovel.class);
 
     private CommandCodec() {}
 

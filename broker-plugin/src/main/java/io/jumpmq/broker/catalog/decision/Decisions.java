@@ -11,6 +11,8 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
@@ -189,6 +191,44 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return List.of(new Change.PolicyDeleted(command.vhost(), command.name(), command.operator()));
     }
 
+    // Shovels.
+
+    @Override
+    public List<Change> setShovel(Command.SetShovel command) {
+        Shovel.requireSupported(catalog.cluster());
+        Shovel shovel = command.shovel();
+        Shovel existing = catalog.requireVhost(shovel.vhost()).shovel(shovel.name());
+        if (shovel.name().isEmpty()) {
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a shovel needs a name");
+        }
+        Topology.requireShort("shovel name", shovel.name());
+        ShovelSettings.of(shovel.value());
+        if (existing == null && catalog.shovels().size() >= Shovel.MAX_COUNT) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "cannot declare " + shovel + ": the limit of " + Shovel.MAX_COUNT + " shovels is reached");
+        }
+        return shovel.equals(existing) ? List.of() : List.of(new Change.ShovelSet(shovel));
+    }
+
+    @Override
+    public List<Change> deleteShovel(Command.DeleteShovel command) {
+        if (vhost(command).shovel(command.name()) == null) {
+            throw new AmqpException(
+                    ReplyCode.NOT_FOUND, "no shovel '" + command.name() + "' in vhost '" + command.vhost() + "'");
+        }
+        return List.of(new Change.ShovelDeleted(command.vhost(), command.name()));
+    }
+
+    @Override
+    public List<Change> finishShovel(Command.FinishShovel command) {
+        Shovel shovel = command.shovel();
+        VirtualHost vhost = catalog.vhost(shovel.vhost());
+        return vhost != null && shovel.equals(vhost.shovel(shovel.name()))
+                ? List.of(new Change.ShovelDeleted(shovel.vhost(), shovel.name()))
+                : List.of();
+    }
+
     // Replicas.
 
     @Override
@@ -281,6 +321,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         ElasticUpgrade.requireAdmissible(command, catalog);
         OptionUpgrade.requireAdmissible(command, catalog);
         DeletionProtection.requireAdmissible(command, catalog);
+        Shovel.requireAdmissible(command, catalog);
         OrderingRules.requireAdmissible(command, catalog);
         holding.requireAdmissible(command);
         PlacementTag.requireAdmissible(command, catalog);
@@ -375,7 +416,9 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     public List<Change> deleteVhost(Command.DeleteVhost delete) {
         VirtualHost vhost = catalog.requireVhost(delete.name());
         DeletionProtection.requireDeletable(vhost);
-        List<Change> changes = new ArrayList<>(Topology.empty(vhost));
+        List<Change> changes = new ArrayList<>();
+        vhost.shovels().forEach(shovel -> changes.add(new Change.ShovelDeleted(vhost.name(), shovel.name())));
+        changes.addAll(Topology.empty(vhost));
         changes.addAll(catalog.access().forgetVhost(delete.name()));
         changes.add(new Change.VhostDeleted(delete.name()));
         return changes;

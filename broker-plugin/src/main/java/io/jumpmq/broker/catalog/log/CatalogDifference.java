@@ -200,6 +200,8 @@ public final class CatalogDifference {
         } else if (change instanceof Change.PolicySet one) {
             return List.of(
                     "policy", one.vhost(), one.policy().name(), one.policy().operator());
+        } else if (change instanceof Change.ShovelSet one) {
+            return List.of("shovel", one.shovel().vhost(), one.shovel().name());
         } else if (change instanceof Change.GlobalParameterSet one) {
             return List.of("parameter", one.name());
         } else if (change instanceof Change.MemberPut one) {
@@ -239,6 +241,8 @@ public final class CatalogDifference {
         } else if (change instanceof Change.PolicySet one) {
             return new Change.PolicyDeleted(
                     one.vhost(), one.policy().name(), one.policy().operator());
+        } else if (change instanceof Change.ShovelSet one) {
+            return new Change.ShovelDeleted(one.shovel().vhost(), one.shovel().name());
         } else if (change instanceof Change.GlobalParameterSet one) {
             return new Change.GlobalParameterCleared(one.name());
         } else if (change instanceof Change.MemberPut one) {

@@ -1,0 +1,58 @@
+package io.jumpmq.broker;
+
+import io.jumpmq.broker.catalog.Shovel;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/** The shovels that run on this node, as management sees them. Any thread may call it, and no call blocks. */
+public interface ShovelWorkers {
+    /** For a broker that runs no shovels. */
+    ShovelWorkers NONE = new ShovelWorkers() {
+        @Override
+        public @Nullable Status status(Shovel shovel) {
+            return null;
+        }
+
+        @Override
+        public void restart(Shovel shovel) {}
+    };
+
+    /** Returns null unless this node is responsible for the shovel. */
+    @Nullable Status status(Shovel shovel);
+
+    /** Stops the shovel's worker and starts a new one at once. Does nothing unless this node is responsible for the shovel. */
+    void restart(Shovel shovel);
+
+    /** RabbitMQ's states of a shovel. */
+    enum State {
+        STARTING,
+        RUNNING,
+        /** It runs, but waits for credit from its destination. */
+        FLOW,
+        /** It runs, but an alarm at its destination blocks publishers. */
+        BLOCKED,
+        /** It failed, and may be waiting to reconnect. */
+        TERMINATED
+    }
+
+    /**
+     * The status of a worker.
+     *
+     * @param reason why it terminated, without passwords; otherwise empty
+     * @param sinceMillis when it entered this state, since 1970
+     * @param sourceUri the index of the URI in use, among those of the source
+     * @param targetUri the same for the destination
+     * @param forwarded the messages that it has moved since it started on this node
+     * @param pending the messages that it has received, but that the destination has not yet accepted
+     * @param remaining the messages that it must still move before {@code src-delete-after} ends it
+     */
+    record Status(
+            State state,
+            String reason,
+            long sinceMillis,
+            int sourceUri,
+            int targetUri,
+            long forwarded,
+            long pending,
+            OptionalLong remaining) {}
+}

@@ -1,0 +1,52 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.ReplyCode;
+
+/**
+ * A dynamic shovel as the catalog stores it.
+ *
+ * @param user who declared it. An end in this broker whose URI names no user acts with this user's current permissions. Empty
+ *     if the node's operator declared it, as in a definitions file, and no permissions restrict it
+ * @param value the runtime parameter as it was given, which may contain passwords
+ */
+public record Shovel(String vhost, String name, String user, FieldTable value) {
+    /** The most shovels in a cluster. */
+    public static final int MAX_COUNT = 1000;
+
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has shovels. */
+    private static final int VERSION = 6;
+
+    /** Parses the value, which the catalog validated before it stored the shovel. */
+    public ShovelSettings settings() {
+        return ShovelSettings.of(value);
+    }
+
+    public static boolean isSupported(ClusterRecord cluster) {
+        return cluster.allKnow(VERSION);
+    }
+
+    public static void requireSupported(ClusterRecord cluster) {
+        if (!isSupported(cluster)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "shovels are not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
+    public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
+        if (command.catalogVersion() < VERSION && !catalog.shovels().isEmpty()) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "node '" + command.member().name() + "' runs version "
+                            + command.member().version()
+                            + ", which cannot run this cluster's shovels: upgrade the node");
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "shovel '" + name + "' in vhost '" + vhost + "'";
+    }
+}

@@ -1,0 +1,84 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The validated settings of a {@link Shovel}, with defaults for the keys that it omits. Its text contains no passwords.
+ *
+ * @param reconnectDelaySeconds the wait after a failure; with 0, a failed shovel stays stopped until it is restarted
+ */
+public record ShovelSettings(Source source, Target target, AckMode ackMode, int reconnectDelaySeconds) {
+    /** When a message is acknowledged at the source. */
+    public enum AckMode {
+        ON_CONFIRM,
+        ON_PUBLISH,
+        NO_ACK;
+
+        /** The value of the key {@code ack-mode}. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    /**
+     * What both ends have. An end never has both a queue and an exchange.
+     *
+     * @param protocol {@code amqp091} or {@code local}
+     * @param uris alternatives; at least one
+     * @param exchangeKey the binding key at the source, and the routing key at the destination
+     * @param queueArguments for the declaration of a missing queue
+     * @param isPredeclared whether the shovel declares nothing at this end
+     */
+    public record End(
+            String protocol,
+            List<ShovelUri> uris,
+            @Nullable String queue,
+            @Nullable String exchange,
+            @Nullable String exchangeKey,
+            FieldTable queueArguments,
+            boolean isPredeclared) {}
+
+    /**
+     * Where messages come from: a queue or an exchange.
+     *
+     * @param prefetch from 1 to 65,535
+     * @param deletesAfterQueueLength whether the shovel ends after the messages that the queue had at its start
+     * @param deleteAfterCount the number of messages after which it ends
+     */
+    public record Source(
+            End end,
+            FieldTable consumerArguments,
+            int prefetch,
+            boolean deletesAfterQueueLength,
+            OptionalLong deleteAfterCount) {}
+
+    /**
+     * Where messages go. Without a queue, a message keeps its exchange and its routing key unless the end names others.
+     *
+     * @param properties those that are not null replace the message's own
+     */
+    public record Target(
+            End end, MessageProperties properties, boolean addsForwardHeaders, boolean addsTimestampHeader) {}
+
+    /**
+     * Parses the value of a runtime parameter.
+     *
+     * @throws AmqpException PRECONDITION_FAILED if a key is missing, invalid, unknown or unsupported
+     */
+    public static ShovelSettings of(FieldTable value) {
+        return new ShovelKeys(value).settings();
+    }
+
+    /** The URIs of both ends. */
+    public List<ShovelUri> uris() {
+        return Stream.concat(source.end().uris().stream(), target.end().uris().stream())
+                .toList();
+    }
+}

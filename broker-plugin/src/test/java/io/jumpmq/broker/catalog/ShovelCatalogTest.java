@@ -1,0 +1,84 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.broker.catalog.log.CatalogDifference;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.value.FieldTable;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ShovelCatalogTest {
+    private final CatalogUnderTest node = new CatalogUnderTest();
+
+    private static Shovel shovel(String name, String queue) {
+        return new Shovel(
+                V, name, "u", FieldTable.of(Map.of("src-uri", "amqp://", "dest-uri", "amqp://", "src-queue", queue)));
+    }
+
+    @Test
+    void aSnapshotAddsReplacesAndDeletesShovelsOnAnotherNode() {
+        CatalogUnderTest other = new CatalogUnderTest();
+        for (Command command : List.of(
+                new Command.SetShovel(shovel("a", "q")),
+                new Command.SetShovel(shovel("b", "q")),
+                new Command.SetShovel(shovel("a", "other")),
+                new Command.DeleteShovel(V, "a"),
+                new Command.DeleteVhost(V))) {
+            assertThat(node.run(command)).isNotEmpty();
+            CatalogDifference.between(other.catalog, node.catalog.snapshot()).forEach(other.catalog::apply);
+            assertThat(other.catalog.shovels()).isEqualTo(node.catalog.shovels());
+        }
+    }
+
+    @Test
+    void deletingAVirtualHostDeletesItsShovels() {
+        node.run(new Command.SetShovel(shovel("a", "q")));
+        assertThat(node.run(new Command.DeleteVhost(V))).startsWith(new Change.ShovelDeleted(V, "a"));
+        node.run(new Command.CreateVhost(V, "", Set.of()));
+        assertThat(node.catalog.shovels()).isEmpty();
+    }
+
+    @Test
+    void aFinishedShovelDoesNotDeleteItsReplacement() {
+        node.run(new Command.SetShovel(shovel("a", "new")));
+        assertThat(node.run(new Command.FinishShovel(shovel("a", "old")))).isEmpty();
+        node.run(new Command.FinishShovel(shovel("a", "new")));
+        assertThat(node.catalog.shovels()).isEmpty();
+    }
+
+    @Test
+    void anInvalidShovelAndOneTooManyAreRefused() {
+        assertThatThrownBy(() -> node.run(new Command.SetShovel(shovel("a", ""))))
+                .hasMessageContaining("src-queue must not be empty");
+        for (int i = 0; i < Shovel.MAX_COUNT; i++) {
+            node.catalog.apply(new Change.ShovelSet(shovel("s" + i, "q")));
+        }
+        assertThatThrownBy(() -> node.run(new Command.SetShovel(shovel("a", "q"))))
+                .hasMessageContaining("limit of 1000 shovels");
+        assertThat(node.run(new Command.SetShovel(shovel("s0", "other")))).hasSize(1);
+    }
+
+    @Test
+    void shovelsAndOlderNodesExcludeEachOther() {
+        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(node.catalog::apply);
+        Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 5);
+        Command declare = new Command.SetShovel(shovel("a", "q"));
+        node.run(declare);
+        assertThatThrownBy(() -> node.run(admitOlder)).hasMessageContaining("upgrade the node");
+
+        node.run(new Command.DeleteShovel(V, "a"));
+        node.run(admitOlder);
+        assertThatThrownBy(() -> node.catalog.cluster().requireProposable(declare))
+                .hasMessageContaining("finish the upgrade");
+        assertThatThrownBy(() -> node.run(declare)).hasMessageContaining("finish the upgrade");
+    }
+}
