@@ -44,7 +44,7 @@ class QueueDoorTest {
     @Test
     void theseSubscribe() {
         assertThat(implementations(Subscriber.class))
-                .containsExactly("Binding", "ChannelConsumer", "ConsumingLink", "HostedConsumer", "LegacySource");
+                .containsExactly("Binding", "ChannelConsumer", "ConsumingLink", "HostedConsumer", "UnfinishedMove");
     }
 
     @Test
@@ -64,19 +64,6 @@ class QueueDoorTest {
                 .resideInAnyPackage("io.jumpmq.store..", "io.jumpmq.cluster..")
                 .should()
                 .dependOnClassesThat(describe("run a queue", type -> type.isEquivalentTo(MessageQueue.class)))
-                .check(CLASSES);
-    }
-
-    @Test
-    void onlyTheWiringKnowsTheLegacyMove() {
-        noClasses()
-                .that()
-                .resideOutsideOfPackage("io.jumpmq.cluster.legacy")
-                .and()
-                .doNotHaveSimpleName("ClusterQueues")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.jumpmq.cluster.legacy")
                 .check(CLASSES);
     }
 

@@ -13,7 +13,6 @@ import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.SimulatedLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
-import io.jumpmq.cluster.queue.OldRouterLinks;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import io.jumpmq.simulation.NodeStorage;
@@ -55,7 +54,6 @@ final class ClusteredNode {
     private final SimulatedRaftStore raftStore;
     private SimulatedDisks disks;
     private @Nullable Run run;
-    private boolean routesStale;
     private int loops = 1;
     private TransferLimits limits = TransferLimits.DEFAULT;
     private long segmentBytes = SimulatedStore.SEGMENT;
@@ -154,11 +152,6 @@ final class ClusteredNode {
         flushEvery = interval;
     }
 
-    /** Has its publishes appear as those of a router whose routes are outdated. */
-    void routeStale() {
-        routesStale = true;
-    }
-
     /** Shows the observer this node's catalog after each log entry. */
     void observe(Consumer<Catalog> newObserver) {
         observer = newObserver;
@@ -240,7 +233,7 @@ final class ClusteredNode {
                                 opened.incarnation(),
                                 eventLoops,
                                 List.of(BasicFormat.INSTANCE, Amqp10Format.INSTANCE),
-                                new OldRouterLinks(its, () -> routesStale),
+                                its,
                                 limits));
                         return queues.get(0);
                     }));

@@ -6,9 +6,16 @@ import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -110,8 +117,15 @@ public final class ThreeBrokers {
         at(node).pause(true);
     }
 
-    public void routeStale(int node) {
-        at(node).routeStale();
+    /** Publishes a message as a router does: the caller may stamp the publication again before a resend. */
+    public Publication publish(int node, String name, String body, Publication.Settlement answer) {
+        Loop loop = at(node).broker().loops().get(0);
+        QueuePort port = at(node).broker().vhost().requireQueue(name).port();
+        Message message = BasicFormat.INSTANCE.message(
+                "", new byte[0], MessageProperties.NONE, body.getBytes(StandardCharsets.UTF_8));
+        Publication publication = new Publication(message, 0, 1, loop, answer);
+        loop.submit(sent -> port.publish(loop, sent), publication);
+        return publication;
     }
 
     public void thaw(int node) {
@@ -150,7 +164,7 @@ public final class ThreeBrokers {
         listeners.add(listener);
     }
 
-    /** Queue lanes that open from now on announce this protocol version. Version 1 announces none. */
+    /** Queue lanes that open from now on announce this protocol version. */
     public void speakQueueProtocol(int version) {
         int hello = 1;
         cluster.links().filterExtensions((extension, content) -> {
@@ -158,7 +172,7 @@ public final class ThreeBrokers {
                 return true;
             }
             content.setInt(content.readerIndex(), version);
-            return version > 1;
+            return true;
         });
     }
 

@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -22,6 +23,7 @@ import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.metrics.DropReason;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +45,6 @@ public final class FailoverQueue implements QueuePort {
     private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
 
     private volatile Route route;
-
-    private volatile @Nullable Detour detour;
 
     /** When a loop first found the queue without a working leader. */
     private volatile long downSinceMillis = NEVER;
@@ -133,15 +133,6 @@ public final class FailoverQueue implements QueuePort {
         return route.isReplicated() && record.settings().quorum();
     }
 
-    /** Any thread. */
-    public @Nullable Detour detour() {
-        return detour;
-    }
-
-    public void setDetour(Detour next) {
-        detour = next;
-    }
-
     public QueueRecord record() {
         return record;
     }
@@ -172,28 +163,45 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public void publish(Loop from, Message message) {
-        on(from).publishes.add(message, null);
+        OriginQueue queue = on(from);
+        if (queue.moveWait.isActive()) {
+            queue.moveWait.hold(
+                    () -> queue.publishes.add(message, null),
+                    () -> origins.drops().count(DropReason.UNREACHABLE, record, 1));
+        } else {
+            queue.publishes.add(message, null);
+        }
     }
 
     @Override
     public void publish(Loop from, Publication publication) {
+        OriginQueue queue = on(from);
+        if (queue.moveWait.isActive()) {
+            queue.moveWait.hold(
+                    () -> queue.publishes.add(publication.message(), publication),
+                    () -> publication.answer(from, PublishOutcome.UNREACHABLE));
+        } else {
+            queue.publishes.add(publication.message(), publication);
+        }
+    }
+
+    /** Publishes one of the messages for which a {@link MoveWait} waits. */
+    public void publishMoved(Loop from, Publication publication) {
         on(from).publishes.add(publication.message(), publication);
     }
 
     @Override
     public String alarm() {
-        Detour via = detour;
-        return via == null ? route.port().alarm() : via.alarm(route.port());
+        return route.port().alarm();
     }
 
     @Override
     public void requestCredit(Loop from, Runnable grant) {
-        Detour via = detour;
-        Runnable request = () -> on(from).publishes.requestCredit(grant);
-        if (via == null) {
-            request.run();
+        OriginQueue queue = on(from);
+        if (queue.moveWait.isActive()) {
+            queue.moveWait.hold(() -> queue.publishes.requestCredit(grant), grant);
         } else {
-            via.requestCredit(from, request);
+            queue.publishes.requestCredit(grant);
         }
     }
 
@@ -300,17 +308,13 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public void purge(Loop from, Receiver<QueueReply<Integer>> answer) {
-        on(from).requests
-                .sendAtMostOnce(
-                        (leader, reply) -> {
-                            Detour via = detour;
-                            if (via == null) {
-                                leader.purge(from, reply);
-                            } else {
-                                via.purge(from, leader, reply);
-                            }
-                        },
-                        answer);
+        OriginQueue queue = on(from);
+        Runnable purge = () -> queue.requests.sendAtMostOnce((leader, reply) -> leader.purge(from, reply), answer);
+        if (queue.moveWait.isActive()) {
+            queue.moveWait.hold(purge, () -> answer.receive(new QueueReply.Unreachable<>()));
+        } else {
+            purge.run();
+        }
     }
 
     @Override

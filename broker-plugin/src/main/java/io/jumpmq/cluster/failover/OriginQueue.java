@@ -53,6 +53,7 @@ final class OriginQueue {
     final Consumers consumers;
     final Settlements settlements;
     final Requests requests;
+    final MoveWait moveWait;
 
     private Route route;
     private @Nullable Attachment attachment;
@@ -87,6 +88,7 @@ final class OriginQueue {
         this.consumers = new Consumers(this);
         this.settlements = new Settlements(this);
         this.requests = new Requests(this);
+        this.moveWait = new MoveWait(queue.record(), loop);
     }
 
     // For the parts.

@@ -140,12 +140,6 @@ final class Publishes {
 
     private void send(Attachment leader, long number, Kept publish) {
         Publication client = publish.publication;
-        Detour detour = owner.queue.detour();
-        if (detour != null && detour.publish(owner.loop, publish.message, client)) {
-            kept.take(number);
-            release(number, publish);
-            return;
-        }
         Publication sent = new Publication(
                 publish.message,
                 number,

@@ -6,12 +6,12 @@ import io.jumpmq.broker.queue.port.Publication;
 
 /**
  * The byte before a published message: 0 if the publisher wants no confirm, else 1 plus the bit length of {@link
- * Publication#unconfirmed}. Older releases read it as a boolean.
+ * Publication#unconfirmed}.
  */
 final class Awaited {
     static final int NOT = 0;
 
-    /** See {@link Publication#retriesRefusal}. Older versions read it as a publish with many unconfirmed. */
+    /** See {@link Publication#retriesRefusal}. */
     static final int RETRIES_REFUSAL = 255;
 
     private Awaited() {}

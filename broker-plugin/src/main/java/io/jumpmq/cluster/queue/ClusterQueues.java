@@ -3,6 +3,7 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.Member;
@@ -13,6 +14,7 @@ import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.LeaderPort;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.LinkFigures;
@@ -25,12 +27,12 @@ import io.jumpmq.cluster.failover.FailoverQueue;
 import io.jumpmq.cluster.failover.Origins;
 import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.cluster.failover.Stalls;
-import io.jumpmq.cluster.legacy.LegacyMove;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.replication.Replicas;
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -60,6 +62,9 @@ public final class ClusterQueues implements QueuePlacement {
     private final AtomicLong lanes = new AtomicLong();
 
     private final Visitors visitors = new Visitors();
+
+    /** The store ids of the local replicas that an {@link UnfinishedMove} empties. On the catalog's loop. */
+    private final Set<Long> moveSources = new HashSet<>();
 
     private volatile @Nullable Parts parts;
     private volatile String cutLink = "";
@@ -156,7 +161,7 @@ public final class ClusterQueues implements QueuePlacement {
     public QueuePort place(QueueRecord queue, QueueRegistry here) {
         replicas().update(queue);
         FailoverQueue port = new FailoverQueue(queue, route(queue, here, null), parts().origins);
-        followMove(queue, here, port, port.route());
+        finishMove(queue, here, port);
         connect(queue, port, port.route().replicas().nodes());
         return port;
     }
@@ -168,8 +173,8 @@ public final class ClusterQueues implements QueuePlacement {
         Route before = port.route();
         Route next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
         connect(queue, port, next.replicas().nodes());
-        followMove(queue, here, port, next);
         port.follow(next);
+        finishMove(queue, here, port);
         if (!before.leadsTo(next.site())) {
             closeRemote(before);
             logTakeOver(queue, before.site().node().node());
@@ -197,18 +202,16 @@ public final class ClusterQueues implements QueuePlacement {
         replicas().deleted(queue);
         FailoverQueue port = (FailoverQueue) queue.port();
         port.deleted(parts().node.commands().loop());
-        followMove(queue, here, port, port.route());
         closeRemote(port.route());
         connect(queue, port, List.of());
     }
 
-    private void followMove(QueueRecord queue, QueueRegistry here, FailoverQueue port, Route next) {
-        LegacyMove.update(parts().node, port, next, source -> {
-            NodeId node = source.node().node();
-            return node.equals(self.node())
-                    ? Objects.requireNonNullElse(here.localQueue(source.id()), absent(queue))
-                    : remote(queue, source).get();
-        });
+    private void finishMove(QueueRecord queue, QueueRegistry here, FailoverQueue port) {
+        QueueMove move = queue.move();
+        QueueLeader source = move == null ? null : here.localQueue(move.from().id());
+        if (move != null && source != null && moveSources.add(move.from().id())) {
+            new UnfinishedMove(parts().node, port, move.from().id(), source).start();
+        }
     }
 
     private LeaderPort absent(QueueRecord queue) {

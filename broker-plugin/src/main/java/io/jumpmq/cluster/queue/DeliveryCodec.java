@@ -5,17 +5,16 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
 
-/** Encodes a delivery without its attempt, which older releases do not send. */
+/** Encodes a delivery without its attempt, which only a delivery that needs a settlement has. */
 final class DeliveryCodec {
-    /** A bit of the delivery count: a bucket follows. Only elastic queues set it, which nodes of earlier versions never use. */
+    /** A bit of the delivery count: a bucket follows. Only elastic queues set it. */
     private static final int HAS_BUCKET = Integer.MIN_VALUE;
 
     private DeliveryCodec() {}
 
-    static void write(ByteBuf out, Delivery delivery, boolean speaksVersion3, MessageWriter messages) {
+    static void write(ByteBuf out, Delivery delivery, MessageWriter messages) {
         out.writeLong(delivery.position());
-        int acquired = Math.min(delivery.acquiredCount(), Byte.MAX_VALUE);
-        out.writeByte(speaksVersion3 ? acquired : Math.abs(acquired)); // Earlier versions know only counts.
+        out.writeByte(Math.min(delivery.acquiredCount(), Byte.MAX_VALUE));
         if (delivery.bucket() == Delivery.NO_BUCKET) {
             out.writeInt(delivery.deliveryCount());
         } else {

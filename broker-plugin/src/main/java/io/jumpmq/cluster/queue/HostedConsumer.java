@@ -95,7 +95,7 @@ final class HostedConsumer implements Subscriber {
     @Override
     public void delivered(Delivery delivery) {
         if (!hasLeft) {
-            deliveries.write(outbox.begin(Report.DELIVERY, number), queue, attachment, delivery, noAck);
+            deliveries.write(outbox.begin(Report.DELIVERY, number), attachment, delivery, noAck);
             outbox.end();
         } else {
             deliveries.returnLate(queue, delivery, noAck);

@@ -50,11 +50,8 @@ final class HostedDeliveries {
     /** By their numbers at the origin. */
     private final LongObjectMap<HostedConsumer> consumers = new LongObjectHashMap<>();
 
-    /** By store id. An origin of an older release has none. */
+    /** By store id. */
     private final LongObjectMap<HostedAttachment> attachments = new LongObjectHashMap<>();
-
-    /** Null once the origin has announced protocol version 4. */
-    private @Nullable OldOriginAdapter oldOrigin;
 
     /** Leaders to which a delivery was returned because its consumer had already left. */
     private final Set<LeaderPort> late = new HashSet<>();
@@ -65,27 +62,19 @@ final class HostedDeliveries {
     private boolean isOver;
     private boolean isStandbyCheckScheduled;
 
-    HostedDeliveries(
-            Loop loop, Outbox outbox, DropCounters drops, List<MessageFormat> formats, OldOriginAdapter oldOrigin) {
-        this.oldOrigin = oldOrigin;
+    HostedDeliveries(Loop loop, Outbox outbox, DropCounters drops, List<MessageFormat> formats) {
         this.stub = formats.get(0).message("", new byte[0], MessageProperties.NONE, new byte[0]);
         this.drops = drops;
         this.loop = loop;
         this.outbox = outbox;
     }
 
-    void noteVersion4() {
-        oldOrigin = null;
-    }
-
     // Attachments.
 
-    /** Returns null for an origin of an older release. */
-    @Nullable HostedAttachment attach(long id, LeaderPort leader) {
-        if (oldOrigin == null) {
-            attachments.put(id, new HostedAttachment(leader));
-        }
-        return attachments.get(id);
+    HostedAttachment attach(long id, LeaderPort leader) {
+        HostedAttachment attachment = new HostedAttachment(leader);
+        attachments.put(id, attachment);
+        return attachment;
     }
 
     void detach(long id) {
@@ -153,7 +142,7 @@ final class HostedDeliveries {
      */
     void resume(
             ResumptionCodec.Received received,
-            @Nullable HostedAttachment attachment,
+            HostedAttachment attachment,
             Parting suspended,
             long requestId,
             Receiver<Parting> ifClosed) {
@@ -177,7 +166,7 @@ final class HostedDeliveries {
         leader.resume(loop, resumption, reply -> {
             resuming.remove(leader);
             if (reply instanceof Answered<Resumed> answered) {
-                onResumed(leader, attachment, hosted, received.claims(), answered.value());
+                onResumed(attachment, hosted, received.claims(), answered.value());
             } else if (!suspended.isEmpty()) {
                 suspended.release(loop);
             }
@@ -189,19 +178,13 @@ final class HostedDeliveries {
     }
 
     private void write(ByteBuf out, Resumed answer) {
-        if (oldOrigin == null) {
-            Wire.writeList(
-                    out, answer.attempts().stream().filter(Resumed::isGranted).toList(), ByteBuf::writeInt);
-        }
+        Wire.writeList(
+                out, answer.attempts().stream().filter(Resumed::isGranted).toList(), ByteBuf::writeInt);
         ResumptionCodec.write(out, answer);
     }
 
     private void onResumed(
-            LeaderPort leader,
-            @Nullable HostedAttachment attachment,
-            List<HostedConsumer> hosted,
-            List<Resumption.Claim> claims,
-            Resumed answer) {
+            HostedAttachment attachment, List<HostedConsumer> hosted, List<Resumption.Claim> claims, Resumed answer) {
         for (int i = 0; i < hosted.size(); i++) {
             HostedConsumer consumer = hosted.get(i);
             consumer.register(answer.consumers().get(i));
@@ -215,10 +198,6 @@ final class HostedDeliveries {
             if (Resumed.isGranted(attempt)) {
                 granted.add(new Delivery(stub, claims.get(i).position(), attempt, 0, 0));
             }
-        }
-        if (attachment == null) {
-            granted.forEach(delivery -> Objects.requireNonNull(oldOrigin).delivered(leader, delivery));
-            return;
         }
         attachment.resumed.addAll(hosted);
         attachment.assign(loop, granted);
@@ -288,7 +267,7 @@ final class HostedDeliveries {
                 add(partings, consumer);
             }
         }
-        read(in, true, addTo(partings));
+        read(in, addTo(partings));
         long requestId = in.readLong();
         partings.remove(queue);
         partings.values().forEach(atFormerLeader -> atFormerLeader.close(loop, exit, closed -> {}));
@@ -354,7 +333,7 @@ final class HostedDeliveries {
             out.writeInt(fetched.left());
             out.writeBoolean(fetched.delivery() != null);
             if (fetched.delivery() != null) {
-                write(out, queue, attachment, fetched.delivery(), noAck);
+                write(out, attachment, fetched.delivery(), noAck);
                 if (attachment != null && !noAck) {
                     attachment.assign(loop, List.of(fetched.delivery()));
                 }
@@ -362,23 +341,16 @@ final class HostedDeliveries {
         });
     }
 
-    void write(ByteBuf out, LeaderPort queue, @Nullable HostedAttachment attachment, Delivery delivery, boolean noAck) {
-        if (!noAck && oldOrigin != null) {
-            oldOrigin.delivered(queue, delivery);
-        } else if (!noAck) {
+    void write(ByteBuf out, @Nullable HostedAttachment attachment, Delivery delivery, boolean noAck) {
+        if (!noAck) {
             Objects.requireNonNull(attachment).hasDeliveries = true;
             out.writeInt(delivery.attempt());
         }
-        DeliveryCodec.write(out, delivery, outbox.speaksVersion3(), writer);
+        DeliveryCodec.write(out, delivery, writer);
     }
 
     /** Reads the deliveries that an order names. */
-    private void read(ByteBuf in, boolean areSettled, BiConsumer<LeaderPort, Delivery> visitor) {
-        OldOriginAdapter old = oldOrigin;
-        if (old != null) {
-            TagRuns.read(in, tag -> old.find(tag, areSettled, visitor));
-            return;
-        }
+    private void read(ByteBuf in, BiConsumer<LeaderPort, Delivery> visitor) {
         DeliveryRuns.read(
                 in,
                 (queue, position, attempt) -> visitor.accept(
@@ -392,11 +364,7 @@ final class HostedDeliveries {
 
     void annotate(ByteBuf in, Function<ByteBuf, Message> messages) {
         Map<LeaderPort, Delivery> named = new HashMap<>();
-        if (oldOrigin != null) {
-            oldOrigin.find(in.readLong(), false, named::put);
-        } else {
-            read(in, false, named::put);
-        }
+        read(in, named::put);
         MessageHeader header = messages.apply(in).header();
         named.forEach((queue, delivery) -> queue.annotate(loop, delivery, header));
     }
@@ -404,11 +372,11 @@ final class HostedDeliveries {
     void settle(ByteBuf in) {
         Settlement how = Numbers.SETTLEMENTS.read(in);
         if (how == Settlement.ACK) {
-            read(in, true, (queue, delivery) -> queue.settle(loop, how, delivery));
+            read(in, (queue, delivery) -> queue.settle(loop, how, delivery));
             return;
         }
         Map<LeaderPort, Parting> byLeader = new LinkedHashMap<>();
-        read(in, how != Settlement.DEFER, addTo(byLeader));
+        read(in, addTo(byLeader));
         byLeader.forEach((queue, settled) -> queue.settle(loop, how, settled.deliveries));
     }
 
@@ -419,9 +387,6 @@ final class HostedDeliveries {
         consumers.values().forEach(consumer -> add(partings, consumer));
         consumers.clear();
         attachments.values().forEach(attachment -> attachment.takeBack(partings));
-        if (oldOrigin != null) {
-            oldOrigin.takeBack(addTo(partings));
-        }
         return partings.values();
     }
 }

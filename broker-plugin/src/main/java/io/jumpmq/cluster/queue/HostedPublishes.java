@@ -8,9 +8,6 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.NumberedPublish;
-import io.jumpmq.broker.queue.port.Publication;
-import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.Wire;
@@ -22,7 +19,6 @@ import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 
 /** Passes a remote origin's publishes to this node's leaders, and reports their outcomes at the end of each round. */
 final class HostedPublishes {
@@ -33,7 +29,6 @@ final class HostedPublishes {
     private final Outbox outbox;
     private final MessageReader reader;
     private final RouteCheck routes;
-    private final OldOriginAdapter adapter;
     private final Signal.Watch alarmWatch;
 
     /** By the store ids of the attached queues. */
@@ -51,18 +46,9 @@ final class HostedPublishes {
         this.node = node;
         this.loop = loop;
         this.outbox = outbox;
-        this.adapter = new OldOriginAdapter(outbox, broker.backpressure().credits(loop));
         this.alarmWatch = broker.backpressure().alarmChanges().watch(loop, outbox::wake);
         this.reader = new MessageReader(formats);
         this.routes = new RouteCheck(broker);
-    }
-
-    OldOriginAdapter adapter() {
-        return adapter;
-    }
-
-    RouteCheck routes() {
-        return routes;
     }
 
     void attach(long id) {
@@ -77,56 +63,15 @@ final class HostedPublishes {
     }
 
     /** @param origin the one that has resumed over this lane */
-    void enqueue(Order order, long id, LeaderPort leader, long origin, ByteBuf in) {
-        Publication.Settlement answers = order == Order.ENQUEUE
-                ? Objects.requireNonNull(outcomes.get(id), "a publish without a resumption")
-                : adapter.nextPublish();
+    void enqueue(long id, LeaderPort leader, long origin, ByteBuf in) {
+        OutcomeRun answers = Objects.requireNonNull(outcomes.get(id), "a publish without a resumption");
         int start = in.readerIndex();
         NumberedPublish publish = PublishCodec.read(in, origin, reader, loop, answers);
-        count(in.readerIndex() - start);
-        if (order != Order.ENQUEUE) {
-            adapter.spend(leader, publish.publication().message());
-        }
+        receivedNumber++;
+        receivedBytes += in.readerIndex() - start;
+        outbox.wake();
         // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
         leader.publish(loop, routes.refuses(id, leader, publish.publication()) ? publish.asStale() : publish);
-    }
-
-    /** Reads an {@link Order#PUBLISH}, and returns the action that applies it. */
-    Runnable readUnnumbered(long id, Supplier<QueuePort> leader, ByteBuf in) {
-        int start = in.readerIndex();
-        int awaited = in.readUnsignedByte();
-        Publication publication = Awaited.publication(awaited, reader.read(in), 0, loop, adapter.nextPublish());
-        int bytes = in.readerIndex() - start;
-        return () -> {
-            QueuePort queue = leader.get();
-            count(bytes);
-            adapter.spend(queue, publication.message());
-            if (awaited == Awaited.NOT) {
-                queue.publish(loop, publication.message());
-                publication.settle(PublishOutcome.ACCEPTED, true);
-            } else if (routes.refuses(id, queue, publication)) {
-                publication.settle(PublishOutcome.STALE, false);
-            } else {
-                queue.publish(loop, publication);
-            }
-        };
-    }
-
-    private void count(int bytes) {
-        receivedNumber++;
-        receivedBytes += bytes;
-        outbox.wake();
-    }
-
-    /** Publishes a message that a node of an earlier version moves here. It gets a new position and expiry. */
-    void take(QueuePort queue, ByteBuf in) {
-        int start = in.readerIndex();
-        in.skipBytes(3 * Long.BYTES + 2 * Integer.BYTES);
-        Message message = reader.read(in);
-        receivedBytes += in.readerIndex() - start;
-        receivedNumber++;
-        queue.publish(loop, new Publication(message, 0, 1, loop, adapter.nextPublish()));
-        outbox.wake();
     }
 
     /** Delivers a direct reply to its consumer. */
@@ -157,7 +102,6 @@ final class HostedPublishes {
         unflushed.forEach(OutcomeRun::flush);
         unflushed.clear();
         Congestion congestion = broker.backpressure().congestion();
-        adapter.flush(receivedBytes, congestion.isAlarm());
         if (receivedBytes != reportedBytes) {
             reportedBytes = receivedBytes;
             outbox.extend(Numbers.RECEIVED, Unpooled.copyLong(receivedNumber, receivedBytes));

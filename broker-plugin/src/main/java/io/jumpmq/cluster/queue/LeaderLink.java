@@ -27,9 +27,6 @@ final class LeaderLink {
     // Reported over the current lane, and reset when it closes.
     private volatile String alarm = "";
 
-    /** That of the last delivery that came by any lane: those of earlier ones must not be taken for it. */
-    private int lastAttempt;
-
     LeaderLink(LeaderNode peer, Links links, Loop loop) {
         this.peer = peer;
         this.links = links;
@@ -42,14 +39,6 @@ final class LeaderLink {
 
     Loop loop() {
         return loop;
-    }
-
-    int lastAttempt() {
-        return lastAttempt;
-    }
-
-    int nextAttempt() {
-        return ++lastAttempt;
     }
 
     /** Null if the node is unreachable. */

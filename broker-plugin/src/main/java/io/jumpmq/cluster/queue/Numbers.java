@@ -17,23 +17,16 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** An extension from the leader, for operators only: up to which number publishes have arrived, and how many bytes. */
     static final int RECEIVED = 0;
 
-    /**
-     * An extension that the leader sends first on each lane: its {@link #PROTOCOL} version. Version 1 does not send it.
-     * From version 4 on, the other end answers with its own.
-     */
+    /** An extension that each end sends first on a lane: its {@link #PROTOCOL} version. Number 2 is retired. */
     static final int HELLO = 1;
-
-    /** An extension from a router: see {@link RouteCheck}. */
-    static final int ROUTED_AT = 2;
 
     /** An extension from the leader: the leader of the queue with this id waits for an {@link Order#RESUME}. */
     static final int RESUMPTION_REQUEST = 3;
 
-    /**
-     * Version 2 adds {@link Order#INTERRUPT}, {@link Order#DELETE} and {@link Settlement#DEFER}; version 3 adds {@link Order#RESUME} and
-     * the orders up to {@link Order#AWAIT_CAPACITY}; version 4 adds the later orders and
-     * {@link #RESUMPTION_REQUEST}; version 5 adds the settlements for a worker's death.
-     */
+    /** The version of release 0.2.0, the oldest that can connect. */
+    static final int OLDEST_PROTOCOL = 4;
+
+    /** Version 5 adds the settlements for a worker's death. */
     static final int PROTOCOL = 5;
 
     // The first byte of an answer.
@@ -42,7 +35,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     static final int NOT_LEADER = 2;
 
     static final Numbers<Order> ORDERS = new Numbers<>(List.of(
-            Order.PUBLISH,
+            Order.RETIRED,
             Order.SETTLE,
             Order.SUBSCRIBE,
             Order.UNSUBSCRIBE,
@@ -58,12 +51,12 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.REPLY,
             Order.ANNOTATE,
             Order.IS_AWAITED,
-            Order.TAKE,
+            Order.RETIRED,
             Order.INTERRUPT,
             Order.DELETE,
             Order.RESUME,
             Order.DETACH,
-            Order.NUMBERED_PUBLISH,
+            Order.RETIRED,
             Order.CHECKPOINT,
             Order.WATCH,
             Order.UNWATCH,
@@ -73,7 +66,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.HAVE,
-            Report.OUTCOME,
+            Report.RETIRED,
             Report.CONGESTION,
             Report.DELIVERY,
             Report.SUBSCRIBED,
@@ -83,7 +76,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Report.CREDIT_REQUIRED,
             Report.ANSWER,
             Report.FIGURES,
-            Report.THROTTLE,
+            Report.RETIRED,
             Report.STANDBY,
             Report.OUTCOMES));
 

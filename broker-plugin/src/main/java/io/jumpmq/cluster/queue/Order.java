@@ -2,10 +2,8 @@ package io.jumpmq.cluster.queue;
 
 /** The kinds of record from an origin to a leader's node. Each record names a queue. */
 enum Order {
-    /** A publish without a resumption, which the lane numbers: see {@link OldLeaderAdapter}. */
-    PUBLISH,
-    /** A message of a moving queue. Only nodes of earlier versions send it. */
-    TAKE,
+    /** Stands for the codes that are no longer in use. */
+    RETIRED,
     SUBSCRIBE,
     CREDIT,
     REQUIRE_CREDIT,
@@ -21,23 +19,20 @@ enum Order {
     REPLY,
     /** Asks whether a direct reply address has a consumer. */
     IS_AWAITED,
+    /** Asks for a queue's statistics once. Only release 0.2.0 sends it, on a lane that has just opened. */
     FIGURES,
-    /** As {@link #CLOSE}, for consumers that their node has cut off. Since {@linkplain Numbers#PROTOCOL version} 2. */
+    /** As {@link #CLOSE}, for consumers that their node has cut off. */
     INTERRUPT,
-    /** Since version 2. */
     DELETE,
-    /** Binds the lane to the queue's current leader, until {@link #DETACH}. This and the following: since version 3. */
+    /** Binds the lane to the queue's current leader, until {@link #DETACH}. */
     RESUME,
     DETACH,
-    /** As {@link #ENQUEUE}, but answered by the lane's numbers. */
-    NUMBERED_PUBLISH,
     CHECKPOINT,
-    /** As {@link #FIGURES}, now and after each change, until {@link #UNWATCH}. */
+    /** Asks for a queue's statistics now and after each change, until {@link #UNWATCH}. */
     WATCH,
     UNWATCH,
     AWAIT_CAPACITY,
-    /** Since version 4. */
     SET_PREFETCH,
-    /** A publish with its origin's number, answered by {@link Report#OUTCOMES}. Since version 4. */
+    /** A publish with its origin's number, answered by {@link Report#OUTCOMES}. */
     ENQUEUE
 }

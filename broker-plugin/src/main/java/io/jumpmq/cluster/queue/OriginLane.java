@@ -10,9 +10,7 @@ import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.NumberedPublish;
-import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishLedger;
-import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -70,7 +68,6 @@ final class OriginLane implements LaneHandler {
     private final BatchReader batches;
     private final MessageReader reader;
     private final SentPublishes publishes;
-    private final OldLeaderAdapter adapter;
     private final LongObjectMap<PublishLedger> ledgers = new LongObjectHashMap<>();
     private final PendingRequests requests = new PendingRequests();
     private final LongObjectMap<Consumer> consumers = new LongObjectHashMap<>();
@@ -78,7 +75,7 @@ final class OriginLane implements LaneHandler {
     private Set<RemoteQueue> watched = Set.of();
     private boolean isOpen;
     private boolean isGivenUp;
-    private int peerVersion = 1;
+    private int peerVersion = Numbers.OLDEST_PROTOCOL;
 
     OriginLane(LeaderLink link, long number) {
         this.number = number;
@@ -89,7 +86,6 @@ final class OriginLane implements LaneHandler {
         this.batches = new BatchReader(peer.self());
         this.reader = new MessageReader(peer.formats());
         this.publishes = new SentPublishes(loop);
-        this.adapter = new OldLeaderAdapter(this, link);
     }
 
     boolean isOpen() {
@@ -98,15 +94,6 @@ final class OriginLane implements LaneHandler {
 
     boolean isGivenUp() {
         return isGivenUp;
-    }
-
-    /** See {@link Numbers#PROTOCOL}. */
-    boolean speaksVersion2() {
-        return peerVersion >= 2;
-    }
-
-    boolean speaksVersion3() {
-        return peerVersion >= 3;
     }
 
     // Orders.
@@ -129,25 +116,8 @@ final class OriginLane implements LaneHandler {
         outbox.end();
     }
 
-    void publish(long queue, Publication publication) {
-        adapter.publish(queue, publication);
-    }
-
     void publish(long queue, NumberedPublish publish) {
-        if (peerVersion >= 4) {
-            write(Order.ENQUEUE, queue, publish);
-        } else {
-            adapter.publish(queue, publish);
-        }
-    }
-
-    void write(Order order, long queue, NumberedPublish publish) {
-        publishes.write(begin(order, queue), publish);
-        outbox.end();
-    }
-
-    void write(long queue, Publication publication) {
-        publishes.write(begin(Order.PUBLISH, queue), publication);
+        publishes.write(begin(Order.ENQUEUE, queue), publish);
         outbox.end();
     }
 
@@ -157,19 +127,11 @@ final class OriginLane implements LaneHandler {
 
     void detach(long queue) {
         ledgers.remove(queue);
-        if (speaksVersion3()) {
-            tell(Order.DETACH, queue);
-        } else {
-            adapter.detach(queue);
-        }
+        tell(Order.DETACH, queue);
     }
 
     /** @param outlivesLane whether the leader is to wait for another resumption if this lane breaks */
     void resume(long queue, Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {
-        if (!speaksVersion3()) {
-            adapter.resume(queue, resumption, outlivesLane, answer);
-            return;
-        }
         List<Long> numbers = new ArrayList<>();
         for (Resumption.Consumer resumed : resumption.consumers()) {
             long consumer = peer.newConsumer(resumed.terms().tag());
@@ -194,12 +156,8 @@ final class OriginLane implements LaneHandler {
                 in -> ResumptionCodec.readResumed(in, numbers, claims, readGrantedAttempts(in)));
     }
 
-    /** Subscribes to the statistics of exactly these queues. A node before version 3 is polled. */
+    /** Subscribes to the statistics of exactly these queues. */
     void watch(Collection<RemoteQueue> queues) {
-        if (!speaksVersion3()) {
-            queues.forEach(queue -> tell(Order.FIGURES, queue.id()));
-            return;
-        }
         Set<RemoteQueue> before = watched;
         watched = new LinkedHashSet<>(queues);
         before.stream().filter(queue -> !watched.contains(queue)).forEach(queue -> tell(Order.UNWATCH, queue.id()));
@@ -268,14 +226,11 @@ final class OriginLane implements LaneHandler {
         outbox.end();
     }
 
-    /** A leader before version 4 keeps the limit that the consumer subscribed with. */
     void setPrefetch(long queue, long consumer, int prefetch) {
-        if (peerVersion >= 4) {
-            ByteBuf out = begin(Order.SET_PREFETCH, queue);
-            out.writeLong(consumer);
-            out.writeInt(prefetch);
-            outbox.end();
-        }
+        ByteBuf out = begin(Order.SET_PREFETCH, queue);
+        out.writeLong(consumer);
+        out.writeInt(prefetch);
+        outbox.end();
     }
 
     void written(long queue, long consumer, int bytes) {
@@ -299,11 +254,7 @@ final class OriginLane implements LaneHandler {
 
     void annotate(long queue, Delivery delivery, MessageHeader header) {
         ByteBuf out = begin(Order.ANNOTATE, 0);
-        if (peerVersion >= 4) {
-            writeDeliveries(out, queue, List.of(delivery));
-        } else {
-            out.writeLong(adapter.tagOf(delivery.attempt()));
-        }
+        writeDeliveries(out, queue, List.of(delivery));
         publishes.write(out, new Message("", new byte[0], header, new byte[0]));
         outbox.end();
     }
@@ -318,9 +269,6 @@ final class OriginLane implements LaneHandler {
     }
 
     void settle(long queue, Settlement how, List<Delivery> settled) {
-        if (how == Settlement.DEFER && !speaksVersion2()) {
-            return; // The final settlement frees the prefetch slot.
-        }
         ByteBuf out = begin(Order.SETTLE, 0);
         Numbers.SETTLEMENTS.write(out, forPeer(how));
         writeDeliveries(out, queue, settled);
@@ -331,9 +279,7 @@ final class OriginLane implements LaneHandler {
     private Settlement forPeer(Settlement how) {
         return switch (how) {
             case ABANDON, SUSPECT, PRIME_SUSPECT -> peerVersion >= 5 ? how : Settlement.REQUEUE;
-            case NACK -> peerVersion >= 4 ? how : Settlement.REQUEUE;
-            case RETURN -> peerVersion >= 4 ? how : Settlement.RELEASE;
-            case ACK, REJECT, REQUEUE, RELEASE, DEFER -> how;
+            case ACK, REJECT, REQUEUE, RELEASE, DEFER, NACK, RETURN -> how;
         };
     }
 
@@ -346,15 +292,14 @@ final class OriginLane implements LaneHandler {
         if (!acknowledged.isEmpty()) {
             ByteBuf out = outbox.begin(Order.SETTLE, 0);
             Numbers.SETTLEMENTS.write(out, Settlement.ACK);
-            writeRuns(out, acknowledged);
+            acknowledged.write(out);
             acknowledged.clear();
             outbox.end();
         }
     }
 
     void close(long queue, List<Long> leaving, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed) {
-        ByteBuf out =
-                begin(exit == ConsumerExit.INTERRUPTED && speaksVersion2() ? Order.INTERRUPT : Order.CLOSE, queue);
+        ByteBuf out = begin(exit == ConsumerExit.INTERRUPTED ? Order.INTERRUPT : Order.CLOSE, queue);
         out.writeInt(leaving.size());
         leaving.forEach(out::writeLong);
         writeDeliveries(out, queue, unsettled);
@@ -372,9 +317,9 @@ final class OriginLane implements LaneHandler {
         peer.forget(consumer);
     }
 
-    /** The leader has taken back the deliveries of an origin that has detached; an older one has to get them back. */
+    /** The leader has taken back the deliveries of an origin that has detached. */
     private boolean maySettle(long queue) {
-        return peerVersion < 4 || ledgers.containsKey(queue);
+        return ledgers.containsKey(queue);
     }
 
     private void writeDeliveries(ByteBuf out, long queue, List<Delivery> deliveries) {
@@ -382,23 +327,15 @@ final class OriginLane implements LaneHandler {
         if (maySettle(queue)) {
             deliveries.forEach(delivery -> runs.add(queue, delivery));
         }
-        writeRuns(out, runs);
-    }
-
-    private void writeRuns(ByteBuf out, DeliveryRuns runs) {
-        if (peerVersion >= 4) {
-            runs.write(out);
-        } else {
-            adapter.writeTags(out, runs);
-        }
+        runs.write(out);
     }
 
     Delivery delivery(ByteBuf in, boolean noAck) {
-        return DeliveryCodec.read(in, noAck ? 0 : peerVersion >= 4 ? in.readInt() : adapter.nextAttempt(), reader);
+        return DeliveryCodec.read(in, noAck ? 0 : in.readInt(), reader);
     }
 
-    private IntSupplier readGrantedAttempts(ByteBuf in) {
-        return peerVersion >= 4 ? Wire.readList(in, ByteBuf::readInt).iterator()::next : adapter::nextAttempt;
+    private static IntSupplier readGrantedAttempts(ByteBuf in) {
+        return Wire.readList(in, ByteBuf::readInt).iterator()::next;
     }
 
     // Reports.
@@ -412,6 +349,8 @@ final class OriginLane implements LaneHandler {
     public void opened(Lane lane) {
         if (link.opened(this)) {
             isOpen = true;
+            // Before any order, since a leader of release 0.2.0 chooses its encodings by this.
+            lane.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
             outbox.open(lane);
         } else {
             lane.close("the lane opened after its timeout");
@@ -431,13 +370,8 @@ final class OriginLane implements LaneHandler {
             long subject = in.readLong();
             switch (report) {
                 case OUTCOMES -> OutcomeRun.read(in, ledgers.get(subject));
-                case HAVE -> {
-                    publishes.received(subject, in.readLong());
-                    adapter.acceptedUpTo(subject);
-                }
-                case OUTCOME -> adapter.answered(subject, Numbers.PUBLISH_OUTCOMES.read(in));
+                case HAVE -> in.skipBytes(Long.BYTES);
                 case CONGESTION -> link.onAlarm(Wire.readString(in));
-                case THROTTLE -> in.readBoolean();
                 case ANSWER -> requests.complete(subject, in);
                 case FIGURES -> peer.figures(subject, FiguresCodec.read(in));
                 default -> toConsumer(report, subject, in);
@@ -449,21 +383,13 @@ final class OriginLane implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
-            case Numbers.HELLO -> onHello(content.readInt());
+            case Numbers.HELLO -> peerVersion = content.readInt();
             case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());
             default -> {
                 return false;
             }
         }
         return true;
-    }
-
-    private void onHello(int version) {
-        peerVersion = version;
-        if (version >= 4) {
-            outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
-        }
-        adapter.versionAnnounced();
     }
 
     private void toConsumer(Report report, long number, ByteBuf in) {
@@ -519,7 +445,6 @@ final class OriginLane implements LaneHandler {
         isGivenUp = true;
         outbox.close();
 
-        adapter.failAll(isOpen ? PublishOutcome.UNKNOWN : PublishOutcome.UNREACHABLE);
         List<Consumer> served = new ArrayList<>(consumers.values());
         consumers.keySet().forEach(peer::forget);
         consumers.clear();

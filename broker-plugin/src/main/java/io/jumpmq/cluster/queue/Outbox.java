@@ -15,8 +15,6 @@ final class Outbox extends BatchWriter {
 
     private int orderStart;
 
-    private boolean speaksVersion3;
-
     /** @param last writes what was collected during a round, when the round ends */
     Outbox(Loop loop, Runnable last) {
         super(loop, last);
@@ -48,15 +46,6 @@ final class Outbox extends BatchWriter {
         super.end();
     }
 
-    /** The peer has shown that it speaks version 3. */
-    void noteVersion3() {
-        speaksVersion3 = true;
-    }
-
-    boolean speaksVersion3() {
-        return speaksVersion3;
-    }
-
     /** Answers a request that has no result. */
     void answer(long request) {
         begin(Report.ANSWER, request).writeByte(Numbers.ANSWERED);
@@ -69,8 +58,7 @@ final class Outbox extends BatchWriter {
         if (reply instanceof Answered<R> answered) {
             writer.accept(out.writeByte(Numbers.ANSWERED), answered.value());
         } else {
-            boolean isNotLeader = speaksVersion3 && reply instanceof QueueReply.NotLeader<R>;
-            out.writeByte(isNotLeader ? Numbers.NOT_LEADER : Numbers.UNREACHABLE);
+            out.writeByte(reply instanceof QueueReply.NotLeader<R> ? Numbers.NOT_LEADER : Numbers.UNREACHABLE);
         }
         end();
     }

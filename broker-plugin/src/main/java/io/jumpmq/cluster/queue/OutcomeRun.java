@@ -51,7 +51,7 @@ final class OutcomeRun implements Publication.Settlement {
     }
 
     /** The origin learns of a deletion from its own catalog. */
-    static void write(ByteBuf out, PublishOutcome outcome) {
+    private static void write(ByteBuf out, PublishOutcome outcome) {
         Numbers.PUBLISH_OUTCOMES.write(out, outcome == PublishOutcome.DELETED ? PublishOutcome.UNREACHABLE : outcome);
     }
 

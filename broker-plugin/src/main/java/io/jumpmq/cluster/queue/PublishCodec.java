@@ -12,7 +12,7 @@ import io.netty.buffer.ByteBuf;
 final class PublishCodec {
     private static final int RESENT = 1;
 
-    /** A {@link RouteStamp} follows. Publishes have one only when all nodes can read it. */
+    /** A {@link RouteStamp} follows. */
     private static final int ROUTED = 2;
 
     private PublishCodec() {}

@@ -20,12 +20,10 @@ import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The leader's end of an {@link OriginLane}: applies a remote origin's orders to this node's queues. */
@@ -37,9 +35,6 @@ final class QueueHost implements LaneHandler {
 
     /** A router that has claims counts as connected for this long after its lane. By then it has closed its clients. */
     private static final int LINGER_MILLIS = 5_000;
-
-    /** Orders that are never deferred, because their queue has answered an earlier one. */
-    private static final Set<Order> FOLLOW_AN_ANSWER = EnumSet.of(Order.ENQUEUE, Order.NUMBERED_PUBLISH, Order.TAKE);
 
     private record Deferred(long queue, Runnable order, long sinceMillis) {}
 
@@ -67,7 +62,6 @@ final class QueueHost implements LaneHandler {
 
     private boolean hasEnded;
     private boolean hasSuspended;
-    private volatile boolean speaksVersion4;
 
     /** A cache of leaders by store id, valid for one version of the catalog. */
     private final LongObjectMap<LeaderPort> queues = new LongObjectHashMap<>();
@@ -95,7 +89,7 @@ final class QueueHost implements LaneHandler {
         this.outbox = new Outbox(loop, this::endRound);
         this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
-        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats, publishes.adapter());
+        this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats);
         this.figures = new WatchedFigures(loop, outbox, id -> current(id).figures());
         this.absent = new UnreachableQueue(
                 "a deleted or moved queue",
@@ -118,27 +112,15 @@ final class QueueHost implements LaneHandler {
         outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
     }
 
+    /** An origin's version does not matter here: a leader sends nothing that release 0.2.0 cannot read. */
     @Override
     public boolean extended(int extension, ByteBuf content) {
-        switch (extension) {
-            case Numbers.ROUTED_AT -> publishes.routes().read(content);
-            case Numbers.HELLO -> {
-                speaksVersion4 = true;
-                deliveries.noteVersion4();
-            }
-            default -> {
-                return false;
-            }
-        }
-        return true;
+        return extension == Numbers.HELLO;
     }
 
-    /** Sends a {@link Numbers#RESUMPTION_REQUEST} if the other end knows it, and returns whether it does. Any thread. */
-    boolean requestResumption(long id) {
-        if (speaksVersion4) {
-            loop.submit(content -> outbox.extend(Numbers.RESUMPTION_REQUEST, content), Unpooled.copyLong(id));
-        }
-        return speaksVersion4;
+    /** Sends a {@link Numbers#RESUMPTION_REQUEST}. Any thread. */
+    void requestResumption(long id) {
+        loop.submit(content -> outbox.extend(Numbers.RESUMPTION_REQUEST, content), Unpooled.copyLong(id));
     }
 
     @Override
@@ -208,22 +190,14 @@ final class QueueHost implements LaneHandler {
             int end = in.readInt() + in.readerIndex();
             Order order = Numbers.ORDERS.read(in);
             long queue = in.readLong();
-            if (queue <= known || FOLLOW_AN_ANSWER.contains(order)) {
+            if (queue <= known || order == Order.ENQUEUE) { // A publish follows the answer to a resumption.
                 apply(order, queue, in);
             } else {
-                deferred.add(new Deferred(queue, defer(order, queue, in, end), loop.nowMillis()));
+                ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));
+                deferred.add(new Deferred(queue, () -> apply(order, queue, rest), loop.nowMillis()));
                 schedulePoll();
             }
         }
-    }
-
-    /** Defers an order. A message is decoded at once, because its encoding refers to the previous one. */
-    private Runnable defer(Order order, long queue, ByteBuf in, int end) {
-        if (order == Order.PUBLISH) {
-            return publishes.readUnnumbered(queue, () -> queue(queue), in);
-        }
-        ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));
-        return () -> apply(order, queue, rest);
     }
 
     private void schedulePoll() {
@@ -273,8 +247,9 @@ final class QueueHost implements LaneHandler {
 
     private void apply(Order order, long id, ByteBuf in) {
         switch (order) {
-            case PUBLISH -> publishes.readUnnumbered(id, () -> queue(id), in).run();
-            case TAKE -> publishes.take(queue(id), in);
+            case RETIRED ->
+                throw new IllegalStateException(
+                        "the peer is finishing a queue move that a snapshot began: upgrade the peer too");
             case ANNOTATE -> deliveries.annotate(in, publishes::read);
             case SETTLE -> deliveries.settle(in);
             case SUBSCRIBE -> deliveries.subscribe(id, queue(id), in);
@@ -314,7 +289,7 @@ final class QueueHost implements LaneHandler {
             case UNWATCH -> figures.unwatch(id);
             case RESUME -> resume(id, in);
             case DETACH -> detach(id);
-            case ENQUEUE, NUMBERED_PUBLISH -> publishes.enqueue(order, id, attached(id), origin, in);
+            case ENQUEUE -> publishes.enqueue(id, attached(id), origin, in);
             case CHECKPOINT -> {
                 long requestId = in.readLong();
                 attached(id).checkpoint(loop, reply -> outbox.answer(requestId, reply, ByteBuf::writeLong));
@@ -331,7 +306,6 @@ final class QueueHost implements LaneHandler {
             end("the peer has opened a new lane");
             return;
         }
-        outbox.noteVersion3();
         detach(id);
         LeaderPort leader = current(id);
         attached.put(id, leader);

@@ -29,8 +29,6 @@ import java.util.List;
 
 /** The proxy of a leader on another node. Each loop uses its own lane to that node. */
 final class RemoteQueue implements LeaderPort {
-    private static final long ASK_AGAIN_MILLIS = 100;
-
     private final QueueRecord record;
     private final long id;
     private final LeaderNode peer;
@@ -61,24 +59,15 @@ final class RemoteQueue implements LeaderPort {
         return unreachable.name();
     }
 
+    /** Only numbered publishes cross a lane. */
     @Override
     public void publish(Loop from, Message message) {
-        publish(from, new Publication(message, 0, 1, from, (sent, outcome) -> {
-            DropReason reason = outcome.dropReason();
-            if (reason != null) {
-                peer.countDropped(reason, record, 1);
-            }
-        }));
+        throw new UnsupportedOperationException(record + " is led by another node");
     }
 
     @Override
     public void publish(Loop from, Publication publication) {
-        OriginLane lane = peer.lane(from);
-        if (lane == null) {
-            unreachable.publish(from, publication);
-        } else {
-            lane.publish(id, publication);
-        }
+        publish(from, publication.message());
     }
 
     @Override
@@ -143,24 +132,13 @@ final class RemoteQueue implements LeaderPort {
         return false;
     }
 
-    /** A node before protocol version 3 sends no notice, and has to be asked. */
     @Override
     public void requestCredit(Loop from, Runnable then) {
         OriginLane lane = peer.lane(from);
         if (lane == null) {
             unreachable.requestCredit(from, then);
-        } else if (lane.speaksVersion3()) {
-            lane.ask(Order.AWAIT_CAPACITY, id, reply -> then.run(), ByteBuf::readBoolean);
         } else {
-            stat(from, reply -> {
-                if (!alarm().isEmpty()
-                        && reply instanceof QueueReply.Answered<QueueStat> stat
-                        && stat.value().ready() + figures.unacknowledged() > 0) {
-                    from.schedule(() -> requestCredit(from, then), ASK_AGAIN_MILLIS);
-                } else {
-                    then.run();
-                }
-            });
+            lane.ask(Order.AWAIT_CAPACITY, id, reply -> then.run(), ByteBuf::readBoolean);
         }
     }
 
@@ -310,23 +288,14 @@ final class RemoteQueue implements LeaderPort {
         }
     }
 
-    /**
-     * A leader of protocol version 1 cannot delete a queue by itself: the conditions are checked here, and the caller's command deletes
-     * it. The leader's version is known once it has answered anything.
-     */
     @Override
     public void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
-        stat(from, reply -> {
-            OriginLane lane = peer.lane(from);
-            if (lane == null || !(reply instanceof QueueReply.Answered<QueueStat> stat)) {
-                unreachable.delete(from, request, answer);
-            } else if (lane.speaksVersion2()) {
-                lane.delete(id, request, answer);
-            } else {
-                answer.receive(new QueueReply.Answered<>(
-                        request.check(stat.value(), figures.unacknowledged(), record.move() != null)));
-            }
-        });
+        OriginLane lane = peer.lane(from);
+        if (lane == null) {
+            unreachable.delete(from, request, answer);
+        } else {
+            lane.delete(id, request, answer);
+        }
     }
 
     /** As last reported by the leader. */

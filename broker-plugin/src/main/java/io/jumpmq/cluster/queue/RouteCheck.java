@@ -8,7 +8,6 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.RouteStamp;
-import io.netty.buffer.ByteBuf;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -30,21 +29,16 @@ final class RouteCheck {
     private final VirtualHost.Routing routing = VirtualHost.Routing.uncounted();
     private final Set<Long> refusedRounds = new LinkedHashSet<>();
 
-    /** A router of d75d6c42 stamps its lane, and not each publish. */
-    private RouteStamp ofLane = RouteStamp.NONE;
-
     RouteCheck(Broker broker) {
         this.broker = broker;
     }
 
-    /** Reads the extension {@link Numbers#ROUTED_AT}. */
-    void read(ByteBuf in) {
-        ofLane = new RouteStamp(RouteStamp.CURRENT, in.readLong(), in.readLong());
-    }
-
     /** @param id of the queue's site */
     boolean refuses(long id, QueuePort queue, Publication publication) {
-        RouteStamp stamp = publication.route().round() == RouteStamp.NO_ROUND ? ofLane : publication.route();
+        RouteStamp stamp = publication.route();
+        if (stamp.round() == RouteStamp.NO_ROUND) {
+            return false;
+        }
         long routedAt = stamp.routedAt();
         boolean isRefused = routedAt == RouteStamp.STALE
                 || (!refusedRounds.isEmpty() && refusedRounds.contains(stamp.round()))

@@ -3,7 +3,6 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.NumberedPublish;
-import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
@@ -30,13 +29,6 @@ final class SentPublishes {
     SentPublishes(Loop loop) {
 
         this.loop = loop;
-    }
-
-    void write(ByteBuf out, Publication publication) {
-        int start = out.writerIndex();
-        writer.write(out.writeByte(Awaited.of(publication)), publication.message());
-        count(out.writerIndex() - start);
-        sentNumber++;
     }
 
     void write(ByteBuf out, NumberedPublish publish) {

@@ -1,7 +1,6 @@
 package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.Claimants;
@@ -43,13 +42,11 @@ final class Visitors {
                 && of(peer.node()).stream().noneMatch(visit -> peer.endedBefore(visit.peer));
     }
 
-    /** Sends a {@link Numbers#RESUMPTION_REQUEST} on each lane of a peer, and returns whether the peer knows it. */
+    /** Sends a {@link Numbers#RESUMPTION_REQUEST} on each lane of a peer. Returns false for a router that has none. */
     boolean requestResumption(Catalog catalog, NodeId peer, long storeId) {
-        boolean isKnown = catalog.cluster().versionOf(peer) >= ClusterRecord.RESUMPTION_REQUESTS;
-        for (Visit visit : of(peer)) {
-            isKnown |= visit.host.requestResumption(storeId);
-        }
-        return isKnown;
+        List<Visit> open = of(peer);
+        open.forEach(visit -> visit.host.requestResumption(storeId));
+        return !open.isEmpty() || catalog.cluster().member(peer) != null;
     }
 
     private List<Visit> of(NodeId peer) {

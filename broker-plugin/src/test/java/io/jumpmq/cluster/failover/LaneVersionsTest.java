@@ -9,15 +9,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.value.MessageProperties;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients see the same over each version of the queue protocol: 1 is that of 0e52d9b, and 3 that of d75d6c42. */
+/** Clients see the same over each version of the queue protocol: 4 is that of release 0.2.0. */
 class LaneVersionsTest extends FailoverScenario {
     private static final Method GET = new Method.BasicGet(Q, false);
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 3, 4})
+    @ValueSource(ints = {4, 5})
     void aBrokenLaneRequeuesExactlyItsUnsettledDeliveries(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of());
@@ -38,7 +39,7 @@ class LaneVersionsTest extends FailoverScenario {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 3, 4})
+    @ValueSource(ints = {4, 5})
     void onlyRefusedPublishesAreNacked(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of("x-max-length", 3, "x-overflow", "reject-publish"));
@@ -50,9 +51,9 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 
-    /** The older versions lack some of the reasons for a return. */
+    /** Version 4 lacks some of the reasons for a return. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 3, 4})
+    @ValueSource(ints = {4, 5})
     void everyKindOfReturnReachesAnOlderLeader(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 10));
@@ -77,10 +78,9 @@ class LaneVersionsTest extends FailoverScenario {
     }
 
     /** An older leader knows no suspects, so it counts a failure for each. */
-    @ParameterizedTest
-    @ValueSource(ints = {3, 4})
-    void anOlderLeaderCountsADeathButNotAnOrderlyStop(int version) {
-        cluster.speakQueueProtocol(version);
+    @Test
+    void anOlderLeaderCountsADeathButNotAnOrderlyStop() {
+        cluster.speakQueueProtocol(4);
         cluster.declare(LEADER, "dead", false, Map.of());
         cluster.declareQuorum(
                 Q,
@@ -104,7 +104,7 @@ class LaneVersionsTest extends FailoverScenario {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {3, 4})
+    @ValueSource(ints = {4, 5})
     void aFetchedMessageStaysWithItsClientAcrossBrokenLanesAndReturnsWhenItsNodeFails(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declareQuorum(Q, Map.of());

@@ -9,11 +9,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.RouteStamp;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -72,18 +77,22 @@ class PublishFailoverTest extends FailoverScenario {
     @Test
     void aNewLeaderRefusesAStaleResendOnlyIfItLacksTheMessage() {
         cluster.declareQuorum(Q, Map.of());
-        RecordingClient publisher = connect(THIRD).confirming();
-        publisher.publish(Q, numbers(0, 1)).awaitConfirms();
+        List<Publication> sent = new ArrayList<>();
+        List<PublishOutcome> outcomes = new ArrayList<>();
+        Consumer<String> publish =
+                body -> sent.add(cluster.publish(THIRD, Q, body, (publication, outcome) -> outcomes.add(outcome)));
+        publish.accept("0");
+        cluster.await("the first confirm", () -> !outcomes.isEmpty());
         cluster.cut(LEADER, THIRD);
-        publisher.publish(Q, numbers(1, 3));
+        numbers(1, 3).forEach(publish);
         cluster.run(100);
-        loseLeaderDuring(() -> publisher.publish(Q, numbers(3, 4)));
-        cluster.routeStale(THIRD);
+        loseLeaderDuring(() -> publish.accept("3"));
+        sent.forEach(one -> one.routedBy(new RouteStamp(RouteStamp.CURRENT, RouteStamp.STALE, 1)));
         cluster.breakLanes(THIRD, LEADER);
         cluster.awaitFailover(Q);
         cluster.run(3_000);
         assertThat(cluster.isLedBy(Q, STABLE)).isTrue();
-        assertThat(publisher.all(Method.BasicNack.class)).containsExactly(new Method.BasicNack(4, false, false));
+        assertThat(outcomes).hasSize(4).containsOnlyOnce(PublishOutcome.STALE);
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 

@@ -32,7 +32,7 @@ class ElasticCodecsTest {
         ResumptionCodec.write(wire, new Subscription("t", true, false, 7, true, 3));
         assertThat(ByteBufUtil.hexDump(wire)).isEqualTo("0000000174" + "01" + "00" + "00000007" + "01" + "00000003");
 
-        DeliveryCodec.write(wire.clear(), new Delivery(MESSAGE, 9, 1, 2, 3), false, new MessageWriter());
+        DeliveryCodec.write(wire.clear(), new Delivery(MESSAGE, 9, 1, 2, 3), new MessageWriter());
         ByteBuf message = Unpooled.buffer();
         new MessageWriter().write(message, MESSAGE);
         assertThat(ByteBufUtil.hexDump(wire))
@@ -52,7 +52,7 @@ class ElasticCodecsTest {
     @ParameterizedTest
     @ValueSource(ints = {Delivery.NO_BUCKET, 0, 65_535})
     void aDeliveryKeepsItsBucket(int bucket) {
-        DeliveryCodec.write(wire, new Delivery(MESSAGE, 9, 1, 2, 3, bucket), true, new MessageWriter());
+        DeliveryCodec.write(wire, new Delivery(MESSAGE, 9, 1, 2, 3, bucket), new MessageWriter());
 
         Delivery read = DeliveryCodec.read(wire, 4, new MessageReader(List.of(BasicFormat.INSTANCE)));
 

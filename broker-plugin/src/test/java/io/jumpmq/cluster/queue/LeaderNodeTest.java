@@ -107,9 +107,9 @@ class LeaderNodeTest {
     }
 
     @Test
-    void theThrottleReportOfAnOlderLeaderIsSkipped() {
+    void theReceiptReportOfAnOlderLeaderIsSkipped() {
         node.settle();
-        ByteBuf report = batch(Report.THROTTLE).writeBoolean(true).retain();
+        ByteBuf report = batch(Report.HAVE).writeLong(7).retain();
         lanes.get(0).received(report);
         assertThat(report.readableBytes()).isZero();
     }

@@ -40,8 +40,6 @@ class OutboxTest {
     private final Outbox outbox = new Outbox(loop, () -> {});
     private final Deque<ByteBuf> sent = new ArrayDeque<>();
 
-    private final ArrayDeque<ByteBuf> receipts = new ArrayDeque<>();
-
     OutboxTest() throws IOException {}
 
     /** A lane to some life of the receiver, which takes so many messages before it has to be asked again. */
@@ -74,12 +72,7 @@ class OutboxTest {
 
         @Override
         public void extend(int extension, ByteBuf content) {
-            if (extension == Numbers.HELLO) {
-                assertThat(content.readInt()).isEqualTo(Numbers.PROTOCOL);
-            } else {
-                assertThat(extension).isEqualTo(Numbers.RECEIVED);
-                receipts.add(content);
-            }
+            content.release();
         }
 
         @Override
@@ -174,7 +167,7 @@ class OutboxTest {
 
         inRound(() -> {
             outbox.open(lane);
-            outbox.begin(Order.PUBLISH, 1).writeInt(1_000);
+            outbox.begin(Order.ENQUEUE, 1).writeInt(1_000);
             write(2, new byte[1_000]);
         });
 
@@ -208,23 +201,14 @@ class OutboxTest {
         return node.vhost().requireQueue("q").id();
     }
 
-    /** Sends the first batch of a lane, with one message. */
-    private void publish(Incarnation meant, long queue) {
-        Message message =
-                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
+    /** Sends the first batch of a lane, with one purge. */
+    private void purge(Incarnation meant, long queue) {
         Outbox to = new Outbox(loop, () -> {});
         inRound(() -> {
             to.open(new TestLane(meant, 1));
-            new MessageWriter().write(to.begin(Order.PUBLISH, queue).writeBoolean(false), message);
+            to.begin(Order.PURGE, queue).writeLong(1);
             to.end();
         });
-    }
-
-    private record Have(long safe, long takenBytes) {
-        static Have read(ByteBuf in) {
-            assertThat(Numbers.REPORTS.read(in)).isEqualTo(Report.HAVE);
-            return new Have(in.readLong(), in.readLong());
-        }
     }
 
     @Test
@@ -246,38 +230,16 @@ class OutboxTest {
         assertThat(sent).hasSize(2);
     }
 
+    /** The origin has reported the order as failed, so the node must not apply it after a restart. */
     @Test
-    void aCongestedHomeTellsWhatItHasReceivedAndWithholdsCredit() {
-        publish(RECEIVER, declare());
-        QueueHost host = new QueueHost(
-                node.broker(), "n1", loop, List.of(BasicFormat.INSTANCE), new VisitingOrigins(loop), new Visitors());
-        BatchReader answers = new BatchReader(RECEIVER);
-        node.broker().memory().limit(0);
-        inRound(() -> {
-            host.opened(new TestLane(RECEIVER, 9));
-            host.received(sent.remove());
-        });
-        node.advance(100);
-        Have congested = Have.read(answers.receive(sent.remove()));
-        ByteBuf receipt = receipts.remove();
-        assertThat(receipt.readLong()).isOne();
-        long bytes = receipt.readLong();
-        assertThat(bytes).isPositive();
-        assertThat(congested).isEqualTo(new Have(1, 0));
-        assertThat(sent).isEmpty();
-
-        node.broker().memory().limit(Long.MAX_VALUE);
-        node.advance(100);
-        assertThat(Have.read(answers.receive(sent.remove()))).isEqualTo(new Have(1, bytes));
-    }
-
-    /** Its publisher has been told that nobody knows: if the next life took the message, it would be there twice. */
-    @Test
-    void aPublishIsNotTakenByAnotherLifeOfItsHome() {
+    void anOrderForAnEarlierIncarnationIsNotApplied() {
         long id = declare();
         QueuePort queue = node.vhost().requireQueue("q").port();
+        Message message =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
+        inRound(() -> queue.publish(loop, message));
         for (Incarnation meant : List.of(new Incarnation(RECEIVER.node(), RECEIVER.number() - 1), RECEIVER)) {
-            publish(meant, id);
+            purge(meant, id);
             QueueHost host = new QueueHost(
                     node.broker(),
                     "n1",
@@ -288,11 +250,11 @@ class OutboxTest {
             if (meant.equals(RECEIVER)) {
                 inRound(() -> host.received(sent.remove()));
                 node.settle();
-                assertThat(queue.figures().ready()).isEqualTo(1);
+                assertThat(queue.figures().ready()).isZero();
             } else {
                 assertThatThrownBy(() -> host.received(sent.remove())).hasMessageContaining("meant for incarnation 6");
                 node.settle();
-                assertThat(queue.figures().ready()).isZero();
+                assertThat(queue.figures().ready()).isOne();
             }
         }
     }

@@ -1,5 +1,7 @@
-package io.jumpmq.cluster.legacy;
+package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueMove.Step;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
@@ -8,34 +10,29 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.cluster.failover.FailoverQueue;
 import java.util.List;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Empties the source of a {@link LegacyMove} as its only consumer: publishes each message to the target, and acknowledges it after the
- * confirm. A lost confirm makes a duplicate. On the queue's loop.
+ * Finishes a {@link QueueMove} that a snapshot's data directory records. It runs on the node that has the rest of the
+ * messages, as their only consumer: it publishes each one to the queue's new leader, and acknowledges it after the
+ * confirm. A lost confirm causes a duplicate. On the queue's loop.
  */
-final class LegacySource implements Subscriber {
+final class UnfinishedMove implements Subscriber {
     private static final Subscription TERMS = new Subscription("move", false, false, 1_024, false, Integer.MAX_VALUE);
-    private static final long RETRY_MILLIS = 500;
+    private static final long TICK_MILLIS = 100;
 
-    /** With no more than this left, publishers can wait for the rest. */
-    private static final int REST_MESSAGES = 2_000;
-
-    private static final int REST_BYTES = 1 << 20;
-
-    /** Publishers wait no longer for a node that is behind, and then publish for at least as long. */
-    private static final long LAST_STEP_MILLIS = 2_000;
-
+    private final QueueContext node;
     private final Loop loop;
+    private final FailoverQueue target;
+    private final long sourceId;
     private final QueueLeader source;
-    private final QueuePort target;
 
     /** Deliveries that are to be published, by position. After a failure they wait until none is in flight. */
     private final TreeMap<Long, Delivery> waiting = new TreeMap<>();
@@ -44,29 +41,58 @@ final class LegacySource implements Subscriber {
     private int inFlight;
     private boolean isServed;
     private boolean hasFailed;
-    private boolean hasResumed;
+    private boolean isProposing;
     private boolean isClosed;
 
-    LegacySource(Loop loop, QueueLeader source, QueuePort target) {
-        this.loop = loop;
-        this.source = source;
+    UnfinishedMove(QueueContext node, FailoverQueue target, long sourceId, QueueLeader source) {
+        this.node = node;
+        this.loop = node.queues().loopOf(target.record());
         this.target = target;
-        loop.submit(LegacySource::subscribe, this);
+        this.sourceId = sourceId;
+        this.source = source;
     }
 
-    private void subscribe() {
-        if (!isClosed) {
-            source.dismissConsumers();
-            consumer = source.subscribe(loop, TERMS, this);
+    /** Any thread. */
+    void start() {
+        loop.submit(
+                terms -> {
+                    consumer = source.subscribe(loop, terms, this);
+                    tick();
+                },
+                TERMS);
+    }
+
+    private void tick() {
+        QueueRecord queue = target.record();
+        QueueMove move = queue.move();
+        if (queue.isDeleted() || move == null || move.from().id() != sourceId) {
+            stop();
+            return;
         }
+        if (hasFailed && inFlight == 0 && !waiting.isEmpty()) {
+            send(waiting.pollFirstEntry().getValue()); // This one must arrive before the others follow.
+        }
+        if (!isClosed && move.isLastStep() && isEmpty()) {
+            isClosed = true;
+            source.resign(); // It is about to be deleted, so it must not confirm a publish of a node that is behind.
+        }
+        if (!isProposing && (isClosed || !move.isLastStep())) {
+            isProposing = true;
+            Step step = move.isLastStep() ? Step.END : Step.HOLD;
+            node.commands().stepMove(loop, queue, step, outcome -> isProposing = false);
+        }
+        loop.schedule(this::tick, TICK_MILLIS);
+    }
+
+    /** The source's statistics are valid only once it has started. */
+    private boolean isEmpty() {
+        QueueFigures rest = source.figures();
+        return isServed && rest.ready() == 0 && rest.unacknowledged() == 0 && rest.dead() == 0;
     }
 
     @Override
     public void subscribed(ConsumeOutcome outcome) {
         isServed = outcome == ConsumeOutcome.ACCEPTED;
-        if (!isServed) {
-            loop.schedule(this::subscribe, RETRY_MILLIS);
-        }
     }
 
     @Override
@@ -82,7 +108,7 @@ final class LegacySource implements Subscriber {
 
     private void send(Delivery delivery) {
         inFlight++;
-        target.publish(
+        target.publishMoved(
                 loop, new Publication(delivery.message(), 0, 1, loop, (sent, outcome) -> answered(delivery, outcome)));
     }
 
@@ -97,51 +123,15 @@ final class LegacySource implements Subscriber {
             hasFailed = true;
             waiting.put(delivery.position(), delivery);
         }
-        if (hasFailed && inFlight == 0) {
-            retry(outcome == PublishOutcome.ACCEPTED);
-        }
-    }
-
-    /** After a failure, one message must arrive before the others follow. */
-    private void retry(boolean hasArrived) {
-        if (hasArrived) {
+        if (hasFailed && inFlight == 0 && outcome == PublishOutcome.ACCEPTED) {
             hasFailed = false;
             waiting.values().forEach(this::send);
             waiting.clear();
-        } else {
-            loop.schedule(
-                    () -> {
-                        if (!waiting.isEmpty()) {
-                            send(waiting.pollFirstEntry().getValue());
-                        }
-                    },
-                    RETRY_MILLIS);
         }
     }
 
-    /** The step that the move is ready for, if any. */
-    @Nullable Step nextStep(boolean isLastStep, boolean haveAllLeft, long ageMillis) {
-        if (isClosed) {
-            return isLastStep ? Step.END : Step.HOLD;
-        } else if (!isServed) {
-            return null; // Its figures count only once it has started.
-        }
-        QueueFigures rest = source.figures();
-        if (!isLastStep) {
-            boolean isEndNear = rest.ready() <= REST_MESSAGES && rest.readyBytes() <= REST_BYTES && rest.dead() == 0;
-            return isEndNear && !hasFailed && (!hasResumed || ageMillis > LAST_STEP_MILLIS) ? Step.HOLD : null;
-        } else if (haveAllLeft && rest.ready() == 0 && rest.unacknowledged() == 0 && rest.dead() == 0) {
-            isClosed = true;
-            source.resign(); // A node that connects late must not get a confirm from a source that is about to be
-            // deleted.
-            return Step.END;
-        }
-        hasResumed |= ageMillis > LAST_STEP_MILLIS;
-        return ageMillis > LAST_STEP_MILLIS ? Step.RESUME : null;
-    }
-
-    /** The move is over, or was given up: then the source keeps what the target has not confirmed. */
-    void stop() {
+    /** If the move was abandoned, the source keeps the messages that the target has not confirmed. */
+    private void stop() {
         isClosed = true;
         source.close(loop, List.of(consumer), List.of(), ConsumerExit.INTERRUPTED, closed -> {});
         source.settle(loop, Settlement.RELEASE, List.copyOf(waiting.values()));
