@@ -109,6 +109,13 @@ public final class ClusterNode {
         this.controller =
                 new Controller(wiring.incarnation, loop, detector, new ControllerHost(log, peers, liveness, status));
         this.admin = new ClusterAdmin(wiring, log, status, waits, voting, rpc);
+        loop.duringLongTurns(this::keepAlive);
+    }
+
+    /** A large import takes one turn of many seconds. The other nodes must hear that this one is busy, and not stalled. */
+    private void keepAlive() {
+        controller.sendHeartbeats();
+        wiring.links.keepAlive(loop);
     }
 
     /** The order in which the catalog changes: for the broker. */
@@ -413,6 +420,7 @@ public final class ClusterNode {
             restore.end();
         }
         status.applied(index);
+        loop.atTurnEnd(status::reportToWatchers); // By then, the other loops have been handed the changes.
         waits.update();
         controller.changed();
         if (owners != null) {

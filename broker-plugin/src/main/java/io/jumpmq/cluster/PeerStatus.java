@@ -194,11 +194,14 @@ final class PeerStatus implements AppliedWaits.Members {
         }
     }
 
-    /** Reports to the nodes that wait for this index. */
     void applied(long index) {
         appliedIndex = index;
+    }
+
+    /** Reports to the nodes that wait for an index that is applied now. */
+    void reportToWatchers() {
         watchers.removeIf(watcher -> {
-            boolean isReached = index >= watcher.index;
+            boolean isReached = appliedIndex >= watcher.index;
             if (isReached) {
                 report(watcher.node);
             }

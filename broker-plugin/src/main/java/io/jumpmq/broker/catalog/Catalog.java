@@ -320,9 +320,14 @@ public final class Catalog {
 
     /** Makes changes in order. The observer sees each queue only in the placement that it has after the last of them. */
     public void applyAll(List<Change> changes) {
+        applyAll(changes, () -> {});
+    }
+
+    /** As {@link #applyAll(List)}, with an action that runs before each change. */
+    public void applyAll(List<Change> changes, Runnable beforeEach) {
         isChanging = true;
         try {
-            applyEach(changes);
+            applyEach(changes, beforeEach);
         } finally {
             isChanging = false;
         }
@@ -343,10 +348,11 @@ public final class Catalog {
         return isChanging;
     }
 
-    private void applyEach(List<Change> changes) {
+    private void applyEach(List<Change> changes, Runnable beforeEach) {
         ChangeApplier applier = new ChangeApplier(this, types, observer, new FinalPlacements(changes));
         int index = 0;
         for (Change change : changes) {
+            beforeEach.run();
             try {
                 if (change.accept(applier)) {
                     routingVersion.incrementAndGet();

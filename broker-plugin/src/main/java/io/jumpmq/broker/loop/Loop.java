@@ -28,6 +28,9 @@ public final class Loop {
 
     private static final int MAILBOX_CHUNK = 256;
 
+    /** How often a long turn runs the action of {@link #duringLongTurns}. */
+    private static final long LONG_TURN_MILLIS = 250;
+
     private final int index;
     private final LoopThread thread;
     /** The variant without Unsafe, which newer Java versions warn of: one operation a batch costs nothing that shows. */
@@ -47,6 +50,7 @@ public final class Loop {
     private boolean isEndingRound;
     private boolean inTurn;
     private long turnMillis;
+    private Runnable longTurnAction = () -> {};
 
     // Written by the loop, read by operators.
     private long turns;
@@ -75,6 +79,27 @@ public final class Loop {
             turnMillis = thread.nowMillis();
         }
         return turnMillis;
+    }
+
+    /**
+     * Sets what has to go on while one turn keeps the loop's timers and sockets waiting. The action runs in the middle of
+     * that turn's work, so it must not depend on its state. Before the loop runs.
+     */
+    public void duringLongTurns(Runnable action) {
+        longTurnAction = action;
+    }
+
+    /**
+     * Work that cannot be split into turns calls this between its steps. In a long turn, it advances {@link #nowMillis}
+     * and runs the action of {@link #duringLongTurns}.
+     */
+    public void noteProgress() {
+        long sinceMillis = nowMillis();
+        long now = thread.nowMillis();
+        if (now - sinceMillis >= LONG_TURN_MILLIS) {
+            turnMillis = inTurn ? now : 0;
+            longTurnAction.run();
+        }
     }
 
     /** Nanoseconds since any fixed moment, for how long something takes: read anew with each call. */

@@ -129,6 +129,13 @@ public final class Controller {
         if (host.catalog().cluster().replicates()) {
             update();
             rehearse();
+        }
+        sendHeartbeats();
+    }
+
+    /** This may be called while a log entry is half applied. */
+    public void sendHeartbeats() {
+        if (isRunning && host.catalog().cluster().replicates()) {
             host.sendHeartbeats(spareDiskBytes.getAsLong());
         }
     }

@@ -25,6 +25,11 @@ public record DeferredLinks(Links links, CompletionStage<?> begun) implements Li
     }
 
     @Override
+    public void keepAlive(Loop loop) {
+        links.keepAlive(loop);
+    }
+
+    @Override
     public long ignored() {
         return links.ignored();
     }

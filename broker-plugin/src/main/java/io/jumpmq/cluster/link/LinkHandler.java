@@ -49,7 +49,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     private final String where;
     private final Runnable flush = this::flush;
-    private Loop loop;
+    private volatile Loop loop;
     private @Nullable LaneAcceptor service;
     private @Nullable LinkMachine machine;
     private @Nullable ChannelHandlerContext context;
@@ -59,6 +59,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     private @Nullable ScheduledFuture<?> ticking;
     private @Nullable NodeIdentity admitted;
     private boolean isFlushDue;
+    private boolean isFlushingEarly;
     private boolean isClosing;
     private LinkException loss = new LinkException(Refusal.OTHER, "the connection was closed");
 
@@ -138,7 +139,13 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        if (ctx.channel().isWritable()) {
+        LinkMachine its = machine;
+        if (its == null || !ctx.channel().isWritable()) {
+            return;
+        }
+        if (isFlushingEarly) {
+            defer(its::onWritable); // A new turn would end the one that is half done.
+        } else {
             tell(LinkMachine::onWritable);
         }
     }
@@ -173,6 +180,16 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
             ctx.channel().eventLoop().execute(() -> tell(its -> its.end(reason)));
+        }
+    }
+
+    /** See {@link Links#keepAlive}. On the given loop. */
+    void keepAliveIfOn(Loop busy) {
+        if (loop == busy && machine != null && machine.sendHeartbeat()) {
+            isFlushingEarly = true;
+            handOver();
+            context().flush();
+            isFlushingEarly = false;
         }
     }
 

@@ -115,6 +115,15 @@ final class LinkMachine {
         }
     }
 
+    /** Writes a heartbeat between two ticks, and returns whether the link is open. */
+    boolean sendHeartbeat() {
+        if (!isOver && stage instanceof OpenLink open) {
+            open.sendHeartbeat();
+            return true;
+        }
+        return false;
+    }
+
     /** More may be written again. */
     void onWritable() {
         if (stage instanceof OpenLink open) {

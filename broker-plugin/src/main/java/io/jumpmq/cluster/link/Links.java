@@ -33,6 +33,12 @@ public interface Links {
     /** Opens a lane for {@link Service#MEMBERS} to whoever listens at an address: how a node finds the first one that it knows. */
     void open(String host, int port, Loop loop, LaneHandler handler);
 
+    /**
+     * Sends a heartbeat on each connection of a loop, and all that its lanes have sent, without waiting for the end of the
+     * turn. On that loop.
+     */
+    default void keepAlive(Loop loop) {}
+
     /** How many frames and extensions came that only later versions know. */
     long ignored();
 

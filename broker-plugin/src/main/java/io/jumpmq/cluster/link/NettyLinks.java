@@ -259,6 +259,11 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     @Override
+    public void keepAlive(Loop loop) {
+        connections.forEach(connection -> connection.keepAliveIfOn(loop));
+    }
+
+    @Override
     public long ignored() {
         return ignored.get();
     }

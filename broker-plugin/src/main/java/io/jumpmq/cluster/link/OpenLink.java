@@ -117,6 +117,10 @@ final class OpenLink implements Stage {
         if (hasCalled && idleTicks > MAX_IDLE_TICKS) {
             throw new LinkException(Refusal.GOODBYE, "the connection is idle");
         }
+        sendHeartbeat();
+    }
+
+    void sendHeartbeat() {
         Frames.write(out, FrameType.HEARTBEAT, frame -> {});
     }
 

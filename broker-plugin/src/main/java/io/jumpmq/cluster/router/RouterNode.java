@@ -125,6 +125,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         this.log = new RouterCatalogLog(loop, clock);
         this.cluster = new RouterCluster(wiring.self(), incarnation, this, log, links, rpc);
         this.routes = new RouterRoutes(loop, log, () -> following().follower.progress());
+        loop.duringLongTurns(() -> links.keepAlive(loop));
     }
 
     private Following following() {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.app.TestCertificate;
 import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.LinkedNodes.Node;
 import io.jumpmq.cluster.link.Links.Service;
@@ -13,6 +14,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
@@ -44,6 +46,32 @@ class NettyLinksTest {
         Listener near = new Listener();
         one.links.open(other.self.node(), Service.CONSENSUS, 0, one.loops.catalogLoop(), near);
         near.expect("loop-2 on jumpmq-catalog 1");
+    }
+
+    @Test
+    void keepAliveSendsBeforeTheTurnEnds() throws Exception {
+        Node one = nodes.start(1, 0, "secret", null);
+        Node other = nodes.start(2, 0, "secret", null);
+        Listener far = new Listener();
+        other.links.serve(Service.CONSENSUS, new LaneAcceptor(other.loops.loops(), (peer, on) -> far));
+        Listener near = new Listener();
+        Loop busy = one.loops.catalogLoop();
+        one.links.open(other.self.node(), Service.CONSENSUS, 0, busy, near);
+        near.expect("opened");
+
+        CompletableFuture<Void> arrived = new CompletableFuture<>();
+        busy.submit(
+                turnEnd -> {
+                    near.lane.send(Recorder.text("still here"));
+                    one.links.keepAlive(busy);
+                    turnEnd.join();
+                },
+                arrived);
+        try {
+            far.expect("still here");
+        } finally {
+            arrived.complete(null);
+        }
     }
 
     @Test

@@ -139,6 +139,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     public List<Change> snapshot() {
         List<Change> all = new ArrayList<>(catalog.snapshot());
         all.addAll(catalog.ringHistories());
+        loop.noteProgress();
         return all;
     }
 
@@ -399,7 +400,8 @@ public final class CatalogActor implements CatalogLog.Machine {
         return false;
     }
 
-    private static List<Change> decide(Catalog by, List<Command> commands, int index) {
+    private List<Change> decide(Catalog by, List<Command> commands, int index) {
+        loop.noteProgress();
         try {
             return Decisions.decide(by, commands.get(index));
         } catch (AmqpException e) {
@@ -410,11 +412,11 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** What several commands come to, tried on a copy: each may build on the one before, and any may be refused. */
     private List<Change> rehearse(List<Command> commands) {
         Catalog copy = new Catalog(types, CatalogObserver.NONE);
-        catalog.snapshot().forEach(copy::apply);
+        copy.applyAll(catalog.snapshot(), loop::noteProgress);
         List<Change> all = new ArrayList<>();
         for (int i = 0; i < commands.size(); i++) {
             List<Change> changes = decide(copy, commands, i);
-            changes.forEach(copy::apply);
+            copy.applyAll(changes);
             all.addAll(changes);
         }
         return all;
@@ -423,7 +425,7 @@ public final class CatalogActor implements CatalogLog.Machine {
     @Override
     public void apply(List<Change> changes) {
         applying = true;
-        catalog.applyAll(changes);
+        catalog.applyAll(changes, loop::noteProgress);
         applying = false;
     }
 }

@@ -1,0 +1,61 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.ReplicatedCluster.VHOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.BrokerListener;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** A node applies one log entry for a long time, while the other nodes go on. */
+class BusyNodeTest extends ReplicationScenario {
+    private void importOnSlowLeader(int queues, long millisEach) {
+        leader.broker().broker().listen(new BrokerListener() {
+            @Override
+            public void queueDeclared(QueueRecord declared) {
+                leader.pause(true);
+                cluster.brokers.run(millisEach);
+                leader.pause(false);
+            }
+        });
+        List<Command> commands = IntStream.range(0, queues)
+                .<Command>mapToObj(i -> new Command.DeclareQueue(
+                        VHOST,
+                        "imported" + i,
+                        true,
+                        false,
+                        false,
+                        FieldTable.EMPTY,
+                        follower.broker().broker().operator()))
+                .toList();
+        CompletableFuture<?> answer = follower.broker().broker().commands().administer(commands);
+        cluster.await("the import", answer::isDone);
+        cluster.run(3_000);
+    }
+
+    @Test
+    void aNodeThatMakesProgressIsNotDeclaredDown() throws IOException {
+        start(3);
+        long version = availabilityVersion();
+        importOnSlowLeader(40, 100);
+        assertThat(availabilityVersion()).isEqualTo(version);
+        assertThat(cluster.leader(queue)).isSameAs(leader);
+    }
+
+    @Test
+    void aNodeThatHangsInOneChangeIsDeclaredDown() throws IOException {
+        start(3);
+        importOnSlowLeader(1, 2_500);
+        assertThat(cluster.leader(queue)).isNotSameAs(leader);
+    }
+
+    private long availabilityVersion() {
+        return follower.broker().broker().catalog().cluster().availability().version();
+    }
+}
