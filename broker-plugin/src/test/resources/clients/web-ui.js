@@ -345,7 +345,7 @@ const scenarios = {
     await banner('Keys are down: 50.0 % on orders');
     await page.getByText('No response from n3').waitFor();
     await page.getByRole('table', {name: 'Dropped messages'}).getByText('unreachable').waitFor();
-    await row('n3').locator('.badge.bad', {hasText: 'down'}).waitFor();
+    await row('n3').locator('.badge.bad', {hasText: 'unreachable'}).waitFor();
     assert.deepStrictEqual(await row('n1').locator('.badge').allInnerTexts(), ['running']);
 
     await window.visit('rings');

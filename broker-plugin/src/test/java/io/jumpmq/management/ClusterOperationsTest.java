@@ -268,7 +268,7 @@ class ClusterOperationsTest {
                 .doesNotContain("at2");
         assertThat(ctl(0, "list_queues --offline name").out()).contains("at2").doesNotContain("at0", "at1");
         channels.get(0).exchangeDeclare("ring", "x-consistent-hash");
-        assertThat(run(0, "ring drain ring at2 --timeout 0", "").err()).contains("its node n3 is down");
+        assertThat(run(0, "ring drain ring at2 --timeout 0", "").err()).contains("its node n3 is unreachable");
 
         Channel unconfirmed = channels.get(0).getConnection().createChannel();
         await().untilAsserted(() -> {

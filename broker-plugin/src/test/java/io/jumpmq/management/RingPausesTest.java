@@ -86,7 +86,7 @@ class RingPausesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"set x old=0 new=1", "drain x old"})
+    @ValueSource(strings = {"set x old=0 new=1", "drain x old", "revert x"})
     void commandsAskWhateverShareMoves(String command) {
         assertThat(ring(command + " --ask-above 100").err()).contains("may move paused keys", "--yes");
         assertThat(owner()).isEqualTo("old");
@@ -114,6 +114,14 @@ class RingPausesTest {
         assertThat(api.put("rings/%2F/outer/weights", "{\"weights\": {\"new\": 10000}}")
                         .status())
                 .isEqualTo(409);
+    }
+
+    @Test
+    void theCommandFindsAKeyWithoutAHashBehindAnExchange() throws Exception {
+        channel.exchangeDeclare("outer", "x-consistent-hash", false, false, Map.of("hash-header", "tenant"));
+        channel.exchangeBind("x", "outer", "1");
+
+        assertThat(ring("set outer new=1 --yes").out()).contains("paused key customer of old may move", "Done");
     }
 
     @Test

@@ -1,8 +1,11 @@
 package io.jumpmq.cli.ring;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -23,6 +26,19 @@ final class BrokerOptions {
 
     LiveElasticQueue elasticQueue(String name) {
         return new LiveElasticQueue(client(), vhost, name);
+    }
+
+    /** A summary of each ring of the virtual host. */
+    JsonNode rings() {
+        ManagementClient client = client();
+        try {
+            return client.get(ManagementClient.path("rings", vhost));
+        } catch (ManagementException e) {
+            throw e.isNotFound()
+                    ? new RefusedException("there is no virtual host '" + vhost + "' at " + client.base()
+                            + ", or that broker is not JumpMQ")
+                    : e;
+        }
     }
 
     private ManagementClient client() {

@@ -1,21 +1,19 @@
 package io.jumpmq.cli.ring;
 
+import static io.jumpmq.cli.ring.Column.NONE;
+import static io.jumpmq.cli.ring.Column.name;
+import static io.jumpmq.cli.ring.Column.number;
+import static io.jumpmq.cli.ring.Column.share;
+import static io.jumpmq.cli.ring.Column.table;
 import static io.jumpmq.cli.ring.RingReport.percent;
 import static io.jumpmq.cli.ring.RingReport.printable;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The broker's documents about an elastic queue, as text for people. Member ids are never shortened: other commands take them. */
 final class ElasticReport {
-    private static final String NONE = "-";
-
-    private record Column(String title, boolean isNumeric, Function<JsonNode, String> cell) {}
-
     private ElasticReport() {}
 
     static String members(JsonNode queue) {
@@ -152,21 +150,6 @@ final class ElasticReport {
         return text.toString();
     }
 
-    private static Column name(String title, String field) {
-        return new Column(title, false, row -> printable(row.path(field).asText(NONE)));
-    }
-
-    private static Column number(String title, String field) {
-        return new Column(title, true, row -> row.path(field).asText());
-    }
-
-    private static Column share(String title, String field) {
-        return new Column(
-                title,
-                true,
-                row -> row.path(field).isNumber() ? percent(row.path(field).asDouble()) : NONE);
-    }
-
     private static Column time(String title, String field) {
         return new Column(
                 title,
@@ -187,26 +170,5 @@ final class ElasticReport {
 
     private static String count(JsonNode number) {
         return String.format(Locale.ROOT, "%,d", number.asLong());
-    }
-
-    private static String table(JsonNode rows, Column... columns) {
-        List<StringBuilder> lines = new ArrayList<>();
-        for (Column column : columns) {
-            List<String> cells = new ArrayList<>(List.of(column.title));
-            rows.forEach(row -> cells.add(column.cell.apply(row)));
-            int width = cells.stream().mapToInt(String::length).max().orElseThrow();
-            for (int i = 0; i < cells.size(); i++) {
-                if (i == lines.size()) {
-                    lines.add(new StringBuilder());
-                }
-                String padding = " ".repeat(width - cells.get(i).length());
-                lines.get(i)
-                        .append(column.isNumeric ? padding + cells.get(i) : cells.get(i) + padding)
-                        .append("  ");
-            }
-        }
-        return lines.stream()
-                .map(line -> line.toString().stripTrailing() + "\n")
-                .collect(Collectors.joining());
     }
 }

@@ -8,13 +8,15 @@ import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The ring of an exchange of a running broker. */
-final class LiveRing {
+public final class LiveRing {
     /** The statuses with which versions of RabbitMQ answer a path that they lack. */
     private static final Set<Integer> UNKNOWN_ROUTE = Set.of(400, 404, 405, 406);
 
@@ -22,7 +24,7 @@ final class LiveRing {
     private final String vhost;
     private final String exchange;
 
-    LiveRing(ManagementClient client, String vhost, String exchange) {
+    public LiveRing(ManagementClient client, String vhost, String exchange) {
         this.client = client;
         this.vhost = vhost;
         this.exchange = exchange;
@@ -33,7 +35,7 @@ final class LiveRing {
     }
 
     /** The ring as it is now. Destinations that are exchanges have the names that {@link RingFile} gives them. */
-    RingState<String> state() {
+    public RingState<String> state() {
         return RingFile.parse(document());
     }
 
@@ -48,18 +50,31 @@ final class LiveRing {
 
     /** The state of its destinations. */
     RingHealth health() {
-        return new RingHealth(uniformity(), List.of());
+        return new RingHealth(uniformity(), Map.of());
     }
 
     /** The state of the destinations that a change involves, including queues that are not on the ring yet. */
     RingHealth health(RingChange<String> change) {
-        boolean adds = !change.before()
-                .weights()
-                .keySet()
-                .containsAll(change.after().weights().keySet());
-        return adds
-                ? new RingHealth(uniformity(), get(ManagementClient.path("queues", vhost) + "?columns=name,state,node"))
-                : health();
+        Map<Boolean, List<String>> added = change.weights().entrySet().stream()
+                .filter(weight -> weight.getValue().before() == 0)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.partitioningBy(RingFile::isExchange));
+        Map<String, JsonNode> others = new HashMap<>();
+        added.forEach((areExchanges, names) -> {
+            if (!names.isEmpty()) {
+                String list = ManagementClient.path(areExchanges ? "exchanges" : "queues", vhost);
+                get(list + "?columns=name,state,node,consumers")
+                        .forEach(
+                                one -> others.put(RingFile.name(one.path("name").asText(), areExchanges), one));
+            }
+        });
+        return new RingHealth(uniformity(), others);
+    }
+
+    /** The ring as it was before a change in its history. */
+    RingState<String> before(long epoch) {
+        return RingFile.parse(
+                client.get(ManagementClient.path("rings", vhost, exchange, "history", Long.toString(epoch), "export")));
     }
 
     JsonNode history() {
@@ -145,7 +160,7 @@ final class LiveRing {
                 "queue", queue, ManagementClient.path("queues", vhost, queue) + "?columns=messages,state,node,move");
         if (told.path("state").asText().equals("down")) {
             throw new RefusedException("cannot count the messages of queue '" + queue + "': its node "
-                    + told.path("node").asText() + " is down; retry when it is running");
+                    + told.path("node").asText() + " is unreachable; retry when it is running");
         } else if (told.path("move").isObject() && !told.path("move").has("bytes_left")) {
             // An earlier release splits a moving queue between two nodes, so its count is not exact.
             throw new RefusedException(

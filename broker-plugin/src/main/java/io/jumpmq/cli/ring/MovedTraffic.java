@@ -2,12 +2,16 @@ package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.RingWarnings;
+import io.jumpmq.ring.RingChange;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.stream.Collectors;
 
 /** What a preview says about messages, as text and as fields for JSON. */
 final class MovedTraffic {
-    /** For a ring file, which has no traffic. */
+    /** For a comparison of two rings. */
     static final MovedTraffic UNKNOWN = of(MissingNode.getInstance());
 
     private static final int MAX_KEYS = 10;
@@ -20,6 +24,21 @@ final class MovedTraffic {
 
     static MovedTraffic of(JsonNode preview) {
         return new MovedTraffic(preview);
+    }
+
+    /** For a change of a ring file, which has only the warnings that follow from its buckets. */
+    static MovedTraffic ofFile(RingChange<String> change) {
+        return of(Json.MAPPER.valueToTree(Map.of("warnings", new RingWarnings<>(change, RingFile::shown).ofBuckets())));
+    }
+
+    /** A line for each warning about a ring change. */
+    String warnings() {
+        String lines = preview.path("warnings")
+                .valueStream()
+                .map(warning -> "WARNING: "
+                        + RingReport.printable(warning.path("message").asText()) + ".\n")
+                .collect(Collectors.joining());
+        return lines.isEmpty() ? "" : "\n" + lines;
     }
 
     /** The share of the messages whose keys move; empty if there has been no traffic. */

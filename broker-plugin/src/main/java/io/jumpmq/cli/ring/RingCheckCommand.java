@@ -67,11 +67,12 @@ final class RingCheckCommand implements Callable<Integer> {
             ObjectNode json = Json.MAPPER.createObjectNode();
             json.put("exchange", ring.title());
             json.put("sound", isSound);
-            health.addOutageTo(json);
+            health.addSummaryTo(json);
             json.setAll((ObjectNode) nodes);
             console.print(Json.pretty(json));
         } else if (isSound) {
-            console.print(sound(ring.title(), state) + health.banner() + RingReport.nodes(nodes));
+            console.print(
+                    sound(ring.title(), state) + health.banner() + health.loadWarning() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)
                     + ", but its buckets have " + shown(state.weights()) + "\n");

@@ -15,6 +15,7 @@ public final class RingCommands {
 
     public static CommandLine commandLine(Console console) {
         return new CommandLine(new RingCommands())
+                .addSubcommand(new RingListCommand(console))
                 .addSubcommand(new RingLocateCommand(console))
                 .addSubcommand(new RingShowCommand(console))
                 .addSubcommand(new RingPreviewCommand(console))
@@ -25,6 +26,7 @@ public final class RingCommands {
                 .addSubcommand(new RingReleaseCommand(console))
                 .addSubcommand(new RingExportCommand(console))
                 .addSubcommand(new RingImportCommand(console))
-                .addSubcommand(new RingHistoryCommand(console));
+                .addSubcommand(new RingHistoryCommand(console))
+                .addSubcommand(new RingRevertCommand(console));
     }
 }

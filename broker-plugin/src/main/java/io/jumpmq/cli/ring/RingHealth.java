@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RingHealth {
     /** For a ring file, which has no queues behind it. */
-    static final RingHealth UNKNOWN = new RingHealth(MissingNode.getInstance(), List.of());
+    static final RingHealth UNKNOWN = new RingHealth(MissingNode.getInstance(), Map.of());
 
     private static final int MAX_NAMES = 5;
     private static final List<String> OF_RING = List.of(
@@ -32,6 +32,8 @@ final class RingHealth {
             "routed",
             "unroutable",
             "verdict",
+            "load",
+            "ignored_settings",
             "p_value",
             "hot_keys",
             "ordered",
@@ -58,16 +60,20 @@ final class RingHealth {
 
     /**
      * @param ring the broker's document of the ring
-     * @param queues documents of queues that a change may add to it
+     * @param others documents of the queues and exchanges that a change may add to it
      */
-    RingHealth(JsonNode ring, Iterable<JsonNode> queues) {
+    RingHealth(JsonNode ring, Map<String, JsonNode> others) {
         this.ring = ring;
-        queues.forEach(queue -> destinations.put(queue.path("name").asText(), queue));
+        destinations.putAll(others);
         ring.path("destinations").forEach(destination -> destinations.put(RingReport.nameOf(destination), destination));
     }
 
     private JsonNode destination(String name) {
         return destinations.getOrDefault(name, MissingNode.getInstance());
+    }
+
+    boolean exists(String name) {
+        return destinations.containsKey(name);
     }
 
     private String state(String name) {
@@ -83,7 +89,7 @@ final class RingHealth {
         return state(name).equals("running") ? "" : "  " + state(name).toUpperCase(Locale.ROOT);
     }
 
-    /** A line for each kind of outage; empty when there is none. */
+    /** A line for each kind of outage, and for each ignored setting. */
     String banner() {
         StringBuilder text = new StringBuilder();
         if (!inState("down").isEmpty()) {
@@ -112,7 +118,20 @@ final class RingHealth {
                     .append(listed(underReplicated))
                     .append(".\n");
         }
+        for (JsonNode ignored : ring.path("ignored_settings")) {
+            text.append(RingReport.printable(
+                            "WARNING: " + ignored.path("key").asText() + " has no effect on this exchange: "
+                                    + ignored.path("reason").asText()))
+                    .append(".\n");
+        }
         return text.toString();
+    }
+
+    /** A line if the messages do not follow the weights; otherwise empty. */
+    String loadWarning() {
+        return RingReport.unevenLoad(ring)
+                .map(text -> "WARNING: " + text + ".\n")
+                .orElse("");
     }
 
     private List<String> inState(String state) {
@@ -188,9 +207,9 @@ final class RingHealth {
         });
     }
 
-    /** Adds the share of keys that is down, and the destinations that are. */
-    void addOutageTo(ObjectNode checked) {
-        copy(ring, List.of("down_share"), checked);
+    /** Adds the load, the share of keys that is down, and the destinations that are. */
+    void addSummaryTo(ObjectNode checked) {
+        copy(ring, List.of("load", "ignored_settings", "down_share"), checked);
         inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);
     }
 
@@ -200,7 +219,8 @@ final class RingHealth {
 
     /** What a change would do to the ring's traffic. */
     MovedTraffic forecast(RingChange<String> change) {
-        return MovedTraffic.of(Json.MAPPER.valueToTree(new RingForecast<>(change, ring, RingFile::shown).document()));
+        return MovedTraffic.of(Json.MAPPER.valueToTree(
+                new RingForecast<>(change, ring, RingFile::shown, this::destination).document()));
     }
 
     /** The share of all keys that a change moves to destinations that are down. */

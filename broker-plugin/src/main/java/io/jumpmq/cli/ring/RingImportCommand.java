@@ -1,8 +1,6 @@
 package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
-import io.jumpmq.cli.common.ExitCodes;
-import io.jumpmq.cli.common.Json;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.io.IOException;
@@ -11,7 +9,6 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code jumpmq ring import}: makes a running broker's ring what a file says. */
@@ -31,11 +28,8 @@ final class RingImportCommand implements Callable<Integer> {
     @Parameters(index = "1", paramLabel = "RING", description = "The ring file to read.")
     private @Nullable Path file;
 
-    @Option(names = "--dry-run", description = "Show the effect without changing anything.")
-    private boolean dryRun;
-
     @Mixin
-    private final MoveConsent consent = new MoveConsent();
+    private final RingReplacement replacement = new RingReplacement();
 
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
@@ -48,20 +42,7 @@ final class RingImportCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         LiveRing ring = broker.ring(RingArguments.given(exchange));
         RingState<String> wanted = RingFile.read(RingArguments.given(file));
-        RingState<String> before = ring.state();
-        RingChange<String> change = new RingChange<>(before, wanted);
-        RingHealth health = ring.health(change);
-        MovedTraffic traffic = health.forecast(change);
-        console.print(RingReport.difference(change, traffic));
-        health.warnOf(change, console);
-        if (dryRun || RingFile.digest(before).equals(RingFile.digest(wanted))) {
-            return ExitCodes.OK;
-        }
-        if (!consent.given(console, change.movement().total(), traffic)) {
-            return ExitCodes.NO;
-        }
-        ring.restore(Json.MAPPER.readTree(RingFile.text(wanted)), before.epoch(), traffic.movesPausedKeys());
-        console.print("Done: epoch " + ring.state().epoch() + ".\n");
-        return ExitCodes.OK;
+        RingChange<String> change = new RingChange<>(ring.state(), wanted);
+        return replacement.run(ring, change, ring.health(change), console);
     }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.RingWarnings;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingCommand;
@@ -17,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -104,6 +106,7 @@ public final class RingReport {
         }
         text.append("verdict       ")
                 .append(uniformity.path("verdict").asText())
+                .append(unevenLoad(uniformity).map(load -> "; WARNING: " + load).orElse(""))
                 .append('\n');
         for (JsonNode hot : uniformity.path("hot_keys")) {
             text.append(String.format(
@@ -114,6 +117,19 @@ public final class RingReport {
                     shownDestination(hot)));
         }
         return text.toString();
+    }
+
+    /** Names the busiest destination of a report whose {@code load} is uneven. */
+    public static Optional<String> unevenLoad(JsonNode report) {
+        JsonNode load = report.path("load");
+        return load.path("verdict").asText().equals("uneven")
+                ? Optional.of(String.format(
+                        Locale.ROOT,
+                        "the load is uneven: %s gets %s of the messages, %.2f times its share",
+                        printable(load.path("busiest").asText()),
+                        percent(load.path("share").asDouble()),
+                        load.path("ratio").asDouble()))
+                : Optional.empty();
     }
 
     private static String shownDestination(JsonNode destination) {
@@ -166,11 +182,11 @@ public final class RingReport {
     static String planOfFile(String title, RingPlan<String> plan, List<String> weights, Format format) {
         RingState<String> before = plan.change().before();
         if (before.algorithm() != HashAlgorithm.RABBITMQ || before.bucketCount() == 0) {
-            return plan(title, plan, MovedTraffic.UNKNOWN, format);
+            return plan(title, plan, MovedTraffic.ofFile(plan.change()), format);
         }
         RingChange<String> onRabbitMq = RabbitMqRingState.change(before, RingArguments.weights(weights));
         if (format == Format.json) {
-            Map<String, Object> json = json(plan.change(), plan.commands());
+            Map<String, Object> json = json(plan, MovedTraffic.ofFile(plan.change()));
             json.put("rabbitmq", json(onRabbitMq, null));
             return Json.pretty(json);
         }
@@ -178,7 +194,9 @@ public final class RingReport {
                 title,
                 plan,
                 movement(plan.change(), " on JumpMQ")
-                        + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given"));
+                        + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given")
+                        + minimum(plan.change())
+                        + MovedTraffic.ofFile(plan.change()).warnings());
     }
 
     /** A plan, and what the ring that it starts from is on each node. */
@@ -227,6 +245,7 @@ public final class RingReport {
         }
         Movement<String> movement = change.movement();
         json.put("moved", movement.total());
+        json.put("moved_minimum", RingWarnings.minimum(change));
         json.put("flows", movement.flows().stream().map(RingReport::json).toList());
         return json;
     }
@@ -300,7 +319,11 @@ public final class RingReport {
     }
 
     private static String movement(RingChange<String> change, MovedTraffic traffic) {
-        return "\n" + traffic.text(change.movement().total()) + flows(change);
+        return "\n" + traffic.text(change.movement().total()) + minimum(change) + flows(change) + traffic.warnings();
+    }
+
+    private static String minimum(RingChange<String> change) {
+        return "The minimum for these shares is " + percent(RingWarnings.minimum(change)) + "\n";
     }
 
     private static String movement(RingChange<String> change, String where) {

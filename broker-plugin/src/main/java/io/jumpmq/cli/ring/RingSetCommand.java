@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "set",
         description = {
-            "Changes weights, moving as few keys as possible, and shows the share that moves.",
+            "Changes weights, and shows the share of keys that moves beside the minimum for the new shares.",
+            "Start a ring with large weights, such as 100: scaling all weights later moves most keys.",
             "An exchange of a running broker changes atomically. A ring file is created if it is missing.",
             "For an exchange, asks for confirmation if more keys or messages would move than --ask-above allows."
         },

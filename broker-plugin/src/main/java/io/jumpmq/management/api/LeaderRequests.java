@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Carries an operator's request from any node or router to the leader of the queue that its path names. */
@@ -58,23 +59,33 @@ final class LeaderRequests {
         gathering.part(
                 name, call -> runHere(handler, call, QueueSelection.named(call)).orElseThrow(HttpError::notFound));
         return call -> {
-            long deadline = node.clock().nowMillis() + HAND_OVER_MILLIS;
-            while (true) {
-                QueueRecord queue = QueueSelection.named(call);
-                Optional<Answer> answer = node.broker().queues().runs(queue)
-                        ? runHere(handler, call, queue)
-                        : gathering.forward(name, queue.leaderNode().node(), call);
-                if (answer.isPresent()) {
-                    return answer.get();
-                } else if (queue.replicas() == null
-                        || new ReplicaHealth(node).isDown(queue)
-                        || node.clock().nowMillis() > deadline) {
-                    throw unreachable(queue);
-                }
-                Call.await(
-                        new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
-            }
+            Supplier<Optional<Answer>> attempt = () -> runOnLeader(name, handler, call);
+            return retry(attempt.get(), attempt, Optional::isPresent, HAND_OVER_MILLIS)
+                    .orElseThrow(() -> unreachable(QueueSelection.named(call)));
         };
+    }
+
+    /** Empty while the queue's leader is changing. */
+    private Optional<Answer> runOnLeader(String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
+        QueueRecord queue = QueueSelection.named(call);
+        Optional<Answer> answer = node.broker().queues().runs(queue)
+                ? runHere(handler, call, queue)
+                : gathering.forward(name, queue.leaderNode().node(), call);
+        if (answer.isEmpty() && (queue.replicas() == null || new ReplicaHealth(node).isDown(queue))) {
+            throw unreachable(queue);
+        }
+        return answer;
+    }
+
+    /** Repeats a request while leaders change, and returns the first complete result, or else the last one before the timeout. */
+    <R> R retry(R first, Supplier<R> again, Predicate<R> isComplete, long timeoutMillis) {
+        long deadline = node.clock().nowMillis() + timeoutMillis;
+        R result = first;
+        while (!isComplete.test(result) && node.clock().nowMillis() < deadline) {
+            Call.await(new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
+            result = again.get();
+        }
+        return result;
     }
 
     /** Empty if this node does not lead the queue. */

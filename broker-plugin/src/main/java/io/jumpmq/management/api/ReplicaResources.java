@@ -131,7 +131,7 @@ final class ReplicaResources {
         } else if (!health.isBelowMinimum(queue)) {
             throw refused(queue + " has enough replicas online and in sync: use 'jumpmq queues transfer_leadership'");
         } else if (!node.broker().catalog().cluster().availability().isUp(target)) {
-            throw refused("node '" + name + "' is down: start it, or choose another node");
+            throw refused("node '" + name + "' is unreachable: start it, or choose another node");
         }
         String replica = "The replica of " + queue + " on " + name;
         if (set.isComplete(target)) {

@@ -91,6 +91,7 @@ public final class RingDocuments {
         map.put("before", head(before));
         map.put("after", head(after));
         map.put("moved", movement.total());
+        map.put("moved_minimum", RingWarnings.minimum(change));
         map.put("moved_to_down", reachability.movedToDown(change));
         map.put("commands", commands);
         map.put("flows", movement.flows().stream().map(RingDocuments::flow).toList());

@@ -4,15 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.ring.Movement;
+import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingChange;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -32,15 +34,32 @@ public final class RingForecast<D> {
     private final RingChange<D> change;
     private final JsonNode status;
     private final Function<D, String> names;
+    private final Function<D, JsonNode> destinations;
 
-    public RingForecast(RingChange<D> change, JsonNode status, Function<D, String> names) {
+    /** @param destinations gives a destination's document, or a missing node if it does not exist */
+    public RingForecast(
+            RingChange<D> change, JsonNode status, Function<D, String> names, Function<D, JsonNode> destinations) {
         this.change = change;
         this.status = status;
         this.names = names;
+        this.destinations = destinations;
     }
 
     static RingForecast<RingMember> of(RingChange<RingMember> change, JsonNode status) {
-        return new RingForecast<>(change, status, member -> Documents.name(member.destination()));
+        Map<List<String>, JsonNode> listed = new HashMap<>();
+        status.path("destinations")
+                .forEach(one -> listed.put(
+                        List.of(
+                                one.path("destination_type").asText(),
+                                one.path("destination").asText()),
+                        one));
+        return new RingForecast<>(
+                change,
+                status,
+                member -> Documents.name(member.destination()),
+                member -> listed.computeIfAbsent(
+                        List.of(Documents.kind(member.destination()), Documents.name(member.destination())),
+                        unused -> Json.node(Json.text(RingDocuments.destination(member)))));
     }
 
     /** The fields of a preview. Hot keys count one by one; the other messages move in proportion to the keys. */
@@ -85,22 +104,25 @@ public final class RingForecast<D> {
                         .valueStream()
                         .map(JsonNode::asText)
                         .toList());
+        map.put(
+                "warnings",
+                new RingWarnings<>(change, names)
+                        .ofExchange(destinations, status.path("ordered").asBoolean()));
         return map;
     }
 
     /** The paused keys that leave their queues. A key without a hash may be any of those that its queue loses. */
     List<Map<String, @Nullable Object>> movedPausedKeys() {
         List<Map<String, @Nullable Object>> moved = new ArrayList<>();
-        Set<String> losing = status.path(RingPauses.FIELD).isEmpty() ? Set.of() : losing(flow -> true);
+        Map<JsonNode, Boolean> withoutHash =
+                new HashMap<>(); // By the key's destinations, because each answer walks all flows.
         for (JsonNode paused : status.path(RingPauses.FIELD)) {
             boolean isCertain = paused.hasNonNull("hash");
             D to = isCertain ? change.after().destinationOf(hash(paused)) : null;
             boolean moves = isCertain
-                    ? !Objects.equals(change.before().destinationOf(hash(paused)), to)
-                    : paused.path("destinations")
-                            .valueStream()
-                            .map(JsonNode::asText)
-                            .anyMatch(losing::contains);
+                    ? mayLeave(OptionalLong.of(hash(paused)), paused.path("destinations"))
+                    : withoutHash.computeIfAbsent(
+                            paused.path("destinations"), routes -> mayLeave(OptionalLong.empty(), routes));
             if (moves && !paused.path("left_behind").asBoolean()) {
                 Map<String, @Nullable Object> key = new LinkedHashMap<>();
                 key.put("key", paused.path("key").textValue());
@@ -114,21 +136,24 @@ public final class RingForecast<D> {
         return moved;
     }
 
-    private Set<String> losing(Predicate<Movement.Flow<D>> which) {
-        return change.movement().flows().stream()
-                .filter(which)
-                .flatMap(flow -> Stream.ofNullable(flow.from()))
-                .map(names)
-                .collect(Collectors.toSet());
+    private boolean mayLeave(OptionalLong hash, JsonNode routes) {
+        Set<JsonNode> routeNames = routes.valueStream().collect(Collectors.toSet());
+        Predicate<D> leadsHere = destination ->
+                routeNames.contains(destinations.apply(destination).path("destination"));
+        if (hash.isEmpty()) {
+            return change.movement().flows().stream()
+                    .flatMap(flow -> Stream.ofNullable(flow.from()))
+                    .anyMatch(leadsHere);
+        }
+        return !Objects.equals(
+                change.before().destinationOf(hash.getAsLong()), change.after().destinationOf(hash.getAsLong()));
     }
 
     /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
     private @Nullable Map<String, @Nullable Object> longestWait() {
-        Set<String> losing = losing(flow -> flow.to() != null);
-        return status.path("destinations")
-                .valueStream()
+        return RingWarnings.losing(change).stream()
+                .map(destinations)
                 .filter(queue -> queue.path("destination_type").asText().equals("queue"))
-                .filter(queue -> losing.contains(queue.path("destination").asText()))
                 .max(Comparator.<JsonNode>comparingDouble(RingForecast::secondsToSettle)
                         .thenComparingLong(queue -> queue.path("messages").asLong()))
                 .map(this::waitFor)

@@ -25,6 +25,7 @@ import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -33,8 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,8 +53,6 @@ final class RingPauses {
 
     /** A queue that has not answered after this time counts as down. */
     private static final long FAILOVER_MILLIS = 10_000;
-
-    private static final long RETRY_MILLIS = 100;
 
     /** @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable */
     private record Survey(List<Map<String, @Nullable Object>> keys, List<QueueRecord> failingOver) {}
@@ -81,13 +78,9 @@ final class RingPauses {
     }
 
     private List<Map<String, @Nullable Object>> complete(Call call, Survey first, RingChange<RingMember> change) {
-        long deadline = node.clock().nowMillis() + FAILOVER_MILLIS;
-        Survey survey = first;
-        while (losesKeys(survey.failingOver, change) && node.clock().nowMillis() < deadline) {
-            Call.await(new CompletableFuture<Boolean>().completeOnTimeout(true, RETRY_MILLIS, TimeUnit.MILLISECONDS));
-            survey = survey(call);
-        }
-        return survey.keys;
+        return leaders.retry(
+                        first, () -> survey(call), survey -> !losesKeys(survey.failingOver, change), FAILOVER_MILLIS)
+                .keys;
     }
 
     private boolean losesKeys(List<QueueRecord> queues, RingChange<RingMember> change) {
@@ -100,7 +93,25 @@ final class RingPauses {
                         .anyMatch(key -> key.mayLeave(change));
     }
 
+    private static List<QueueRecord> elasticQueues(VirtualHost vhost) {
+        return vhost.queues().stream().filter(QueueRecord::isElastic).toList();
+    }
+
+    /** Only an elastic queue can pause a key. */
+    private boolean leadsToElasticQueue(VirtualHost vhost, ExchangeRecord exchange) {
+        List<QueueRecord> queues = elasticQueues(vhost);
+        return !queues.isEmpty()
+                && Call.await(node.broker()
+                        .commands()
+                        .look(unused -> queues.stream()
+                                .anyMatch(queue -> RingKey.entrancesOf(queue).contains(exchange))));
+    }
+
     private Survey survey(Call call) {
+        List<QueueRecord> elastic = elasticQueues(call.visibleVhost());
+        if (elastic.isEmpty()) {
+            return new Survey(List.of(), List.of());
+        }
         List<Map<String, @Nullable Object>> keys = new ArrayList<>();
         Set<Object> answered = new HashSet<>();
         for (ScatterGather.Part part : parts.apply(call.withoutQuery().withoutBody())) {
@@ -117,8 +128,8 @@ final class RingPauses {
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
                 keys,
-                call.visibleVhost().queues().stream()
-                        .filter(queue -> queue.isElastic() && !answered.contains(queue.name()))
+                elastic.stream()
+                        .filter(queue -> !answered.contains(queue.name()))
                         .filter(health::canBeLed)
                         .toList());
     }
@@ -150,7 +161,7 @@ final class RingPauses {
     void requireConsent(Call call, Command command) {
         VirtualHost vhost = call.vhost();
         ExchangeRecord exchange = vhost.exchange(exchangeOf(call));
-        if (call.asks(CONSENT) || exchange == null || !exchange.hasRing()) {
+        if (call.asks(CONSENT) || exchange == null || !exchange.hasRing() || !leadsToElasticQueue(vhost, exchange)) {
             return;
         }
         Survey survey = survey(call);
@@ -231,11 +242,12 @@ final class RingPauses {
         RingState<RingMember> now = ring.state();
         List<RingState<RingMember>> earlier =
                 ring.history().stream().map(entry -> entry.change().before()).toList();
+        // All keys without a hash have the same routes, and finding them walks each ring of the history.
+        Map<OptionalLong, Routing> routings = new HashMap<>();
         for (byte[] key : keys) {
             RingKey routed = RingKey.of(ring, queue, entrances, key);
-            Set<RingMember> routes = routed.routes(now);
-            if (!routes.isEmpty()
-                    || earlier.stream().anyMatch(state -> !routed.routes(state).isEmpty())) {
+            Routing routing = routings.computeIfAbsent(routed.hash(), unused -> routing(routed, now, earlier));
+            if (routing.isRouted || routing.isLeftBehind) {
                 Map<String, @Nullable Object> map = new LinkedHashMap<>();
                 map.put("key", KeyFields.text(key));
                 map.put("hex", HexFormat.of().formatHex(key));
@@ -245,21 +257,28 @@ final class RingPauses {
                                 ? null
                                 : HexFormat.of().toHexDigits(routed.hash().getAsLong()));
                 map.put("queue", queue.name());
-                map.put("left_behind", routes.isEmpty());
-                map.put("destinations", destinations(routed, routes, now));
+                map.put("left_behind", routing.isLeftBehind);
+                map.put("destinations", routing.destinations);
                 all.add(map);
             }
         }
         return true;
     }
 
-    /** Where the ring sends a key now. Without its hash, these are the destinations that lead to its queue. */
-    private static List<String> destinations(RingKey key, Set<RingMember> routes, RingState<RingMember> ring) {
+    /** @param destinations where the ring sends the key now; without its hash, those that lead to its queue */
+    private record Routing(boolean isRouted, boolean isLeftBehind, List<String> destinations) {}
+
+    private static Routing routing(RingKey key, RingState<RingMember> now, List<RingState<RingMember>> earlier) {
+        Set<RingMember> routes = key.routes(now);
         Stream<RingMember> members = key.hash().isEmpty()
                 ? routes.stream()
-                : Stream.ofNullable(ring.destinationOf(key.hash().getAsLong()));
-        return members.map(member -> Documents.name(member.destination()))
-                .sorted()
-                .toList();
+                : Stream.ofNullable(now.destinationOf(key.hash().getAsLong()));
+        return new Routing(
+                !routes.isEmpty(),
+                routes.isEmpty()
+                        && earlier.stream().anyMatch(state -> !key.routes(state).isEmpty()),
+                members.map(member -> Documents.name(member.destination()))
+                        .sorted()
+                        .toList());
     }
 }

@@ -82,7 +82,10 @@ final class RingResources {
                     VirtualHost vhost = call.vhost();
                     return restore(call, vhost, before(call, router(call, vhost)));
                 })
-                .get(ring + "/export", RingResources::export);
+                .get(
+                        ring + "/history/{epoch}/export",
+                        call -> export(call, changeAt(call, router(call)).before()))
+                .get(ring + "/export", call -> export(call, router(call).state()));
     }
 
     /** As for a binding. Write permission on the destinations is checked once the body names them. */
@@ -232,8 +235,7 @@ final class RingResources {
         return Answer.of(status.change(call, change, pauses.before(call, change)));
     }
 
-    private static Answer export(Call call) {
-        RingState<RingMember> state = router(call).state();
+    private static Answer export(Call call, RingState<RingMember> state) {
         RingMemory.reserveRuns(call, state);
         return Answer.of(RingDocuments.file(state));
     }

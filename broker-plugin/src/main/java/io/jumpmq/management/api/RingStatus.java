@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.HotKeys;
@@ -62,7 +63,7 @@ final class RingStatus {
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
         Map<String, @Nullable Object> map = visible(call, withKeys(call, state), "hot_keys");
         map.putAll(pauses.document(call));
-        return map;
+        return Documents.ignored(map, IgnoredSettings.of(call.visibleVhost().requireExchange(call.at("exchange"))));
     }
 
     /** Keys are part of messages, so they need read permission. So do their hashes, by which a guess could be checked. */
@@ -107,20 +108,38 @@ final class RingStatus {
         map.put("unroutable", traffic.unroutable());
         map.put("sampled_keys", sampledInAll);
         test(map, sampled, weights);
+        map.put(
+                "load",
+                load(traffic, state, members, weights)
+                        .document(i -> Documents.name(members.get(i).destination())));
         map.put("destinations", destinations);
         map.putAll(keys(traffic, state));
         map.putAll(order.document(plain));
         return map;
     }
 
-    /** A change, with what it does to the ring's traffic. Only an ordered ring's forecast needs the backlogs. */
+    private static RingLoad load(
+            RingTraffic traffic, RingState<RingMember> state, List<RingMember> members, int[] weights) {
+        RingLoad load = RingLoad.of(members.stream().mapToLong(traffic::routed).toArray(), weights);
+        for (HotKeys.HotKey hot : traffic.hotKeys(HOT)) {
+            RingMember member = state.destinationOf(hot.hash());
+            if (member != null) {
+                int index = members.indexOf(member);
+                load = load.withHotKey(index, hot.share(), RingDocuments.share(weights[index], state));
+            }
+        }
+        return load;
+    }
+
+    /** A change, with what it does to the ring's traffic and backlogs. */
     Map<String, @Nullable Object> change(
             Call call, RingChange<RingMember> change, List<Map<String, @Nullable Object>> pausedKeys) {
         Call plain = call.withoutQuery().withoutBody();
         RingState<RingMember> before = change.before();
-        Map<String, @Nullable Object> status = RingOrderResources.ordering(call) == null
-                ? keys(new RingTraffic(counts.apply(plain), before), before)
-                : withKeys(call, before);
+        Map<String, @Nullable Object> status = keys(new RingTraffic(counts.apply(plain), before), before);
+        status.put(
+                "destinations", destinations(plain, List.copyOf(change.weights().keySet())));
+        status.putAll(order.document(plain));
         status.put(RingPauses.FIELD, pausedKeys);
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
         map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document());

@@ -7,6 +7,7 @@ import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.Documents;
 import io.jumpmq.management.api.RingDocuments;
+import io.jumpmq.management.api.RingLoad;
 import io.jumpmq.management.api.RingReachability;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.metrics.ChiSquared;
@@ -106,6 +107,16 @@ final class RingMetrics {
                     test.maxToMean(),
                     labels);
         }
+        RingLoad load = RingLoad.of(
+                weights.keySet().stream()
+                        .mapToLong(member -> member.routed().since(state.epoch()))
+                        .toArray(),
+                weights.values().stream().mapToInt(Integer::intValue).toArray());
+        families.gauge(
+                "ring_load_ratio",
+                "Largest ratio of a destination's actual to expected share of messages since the ring's last change",
+                load.ratio(),
+                labels);
         families.gauge(
                 "ring_hottest_key_ratio",
                 "Estimated share of messages with the most frequent key",

@@ -27,7 +27,7 @@ function usage(used, limit, format, alarm = false) {
 /** `down` names the nodes known to be down: not reaching these is no fault of this one. */
 function state(node, down = []) {
     if (!node.running) {
-        return badge("down", "bad");
+        return badge("unreachable", "bad");
     }
     const alarms = [
         node.being_drained && "drained",

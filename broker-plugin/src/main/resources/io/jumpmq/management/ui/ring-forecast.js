@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { percent } from "./format.js";
 import { incomplete } from "./outage.js";
-import { table } from "./parts.js";
+import { table, warning } from "./parts.js";
 import { waitEstimate } from "./ring-order.js";
 import { pauseWarning } from "./ring-pauses.js";
 
@@ -20,16 +20,18 @@ export function withMessages(change) {
     return share === null ? "" : `, with about ${percent(share)} of the messages`;
 }
 
-/** The share of messages, the hot and paused keys that move, and an ordered ring's wait. */
+/** The minimum, the share of messages, the hot and paused keys that move, the warnings, and an ordered ring's wait. */
 export function forecast(preview) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(
         "div",
         null,
+        h("p", null, `The minimum for these shares is ${percent(preview.moved_minimum)}.`),
         share !== null &&
             h("p", null, "The keys that move carry about ", h("b", { class: "whole" }, percent(share)), " of the messages."),
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),
         keys.length > ROWS && h("p", { class: "muted" }, `And ${keys.length - ROWS} more.`),
+        preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`)),
         pauseWarning(preview),
         incomplete(preview.unanswered_nodes),
         preview.wait !== null && waitEstimate(preview.wait),

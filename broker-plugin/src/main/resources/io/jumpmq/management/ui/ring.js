@@ -2,6 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { count, counted, dateTime, decimal, percent, probability } from "./format.js";
+import { ignoredNotes } from "./ignored.js";
 import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
 import { attempt, badge, card, confirm, facts, notice, table } from "./parts.js";
 import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
@@ -110,8 +111,16 @@ const VERDICTS = {
 
 function verdict(u) {
     const [kind, text] = VERDICTS[u.verdict] ?? ["plain", ""];
+    const isHealthy = u.down_share === 0 && u.load.verdict === "even";
     return [
-        h("p", { class: "verdict" }, badge(u.verdict, kind === "good" && u.down_share > 0 ? "plain" : kind), " ", text),
+        h("p", { class: "verdict" }, badge(u.verdict, kind === "good" && !isHealthy ? "plain" : kind), " ", text),
+        u.load.verdict === "uneven" &&
+            h(
+                "p",
+                { class: "verdict" },
+                badge("uneven load", "bad"),
+                ` ${u.load.busiest} gets ${percent(u.load.share)} of the messages, ${decimal(u.load.ratio)} times its share. See the hot keys.`,
+            ),
         u.down_share > 0 &&
             h("p", { class: "verdict" }, badge("down", "bad"), ` ${percent(u.down_share)} of the keys reach no queue, though they count as routed.`),
         incomplete(u.unanswered_nodes),
@@ -227,7 +236,7 @@ export function ringPage(view) {
         const orderChanged = JSON.stringify(state.ring?.lost_order) !== JSON.stringify(ring.lost_order);
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(banners, ringBanners(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
+        patch(banners, ringBanners(ring), ignoredNotes(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
         patch(replicas, ringReplicasCard(vhost, ring));
         editor.show(ring);
         draw();

@@ -7,6 +7,7 @@ import io.jumpmq.cli.common.Json;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -29,7 +30,7 @@ class WaitEstimateTest {
                   {"destination": "c", "destination_type": "queue", "messages": 9000, "settle_rate": 1}]}
                 """.formatted(messages, rate));
 
-        assertThat(new RingHealth(status, List.of()).forecast(ring.bind("c", 2)).text(0))
+        assertThat(new RingHealth(status, Map.of()).forecast(ring.bind("c", 2)).text(0))
                 .contains(expected);
     }
 }

@@ -1,0 +1,37 @@
+package io.jumpmq.cli.ring;
+
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.ring.RingChange;
+import java.io.IOException;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Replaces a live ring bucket by bucket, after a preview and a question. */
+final class RingReplacement {
+    @Option(names = "--dry-run", description = "Show the effect without changing anything.")
+    private boolean dryRun;
+
+    @Mixin
+    private final MoveConsent consent = new MoveConsent();
+
+    /** Returns the exit code. The broker refuses the change if the ring has changed since {@code change.before()}. */
+    int run(LiveRing ring, RingChange<String> change, RingHealth health, Console console) throws IOException {
+        MovedTraffic traffic = health.forecast(change);
+        console.print(RingReport.difference(change, traffic));
+        health.warnOf(change, console);
+        if (dryRun || RingFile.digest(change.before()).equals(RingFile.digest(change.after()))) {
+            return ExitCodes.OK;
+        }
+        if (!consent.given(console, change.movement().total(), traffic)) {
+            return ExitCodes.NO;
+        }
+        ring.restore(
+                Json.MAPPER.readTree(RingFile.text(change.after())),
+                change.before().epoch(),
+                traffic.movesPausedKeys());
+        console.print("Done: epoch " + ring.state().epoch() + ".\n");
+        return ExitCodes.OK;
+    }
+}
