@@ -260,6 +260,16 @@ groups:
         annotations:
           summary: "Loop {{ $labels.loop }} of {{ $labels.instance }} takes a whole processor"
           description: "Its queues and connections cannot go faster. Spread the load over more queues and connections, or give the node more processors."
+  - name: jumpmq-shovels
+    rules:
+      - alert: JumpMqShovelStopped
+        expr: max by (job, vhost, shovel) (jumpmq_shovel_running) == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Shovel {{ $labels.shovel }} in {{ $labels.vhost }} does not run"
+          description: "Its messages stay at the source. 'jumpmq ctl shovel_status' shows the reason."
   - name: jumpmq-routers
     rules:
       - alert: JumpMqRouterIsCutOff

@@ -39,7 +39,9 @@ final class PluginsCommand {
             "rabbitmq_management",
             "rabbitmq_management_agent",
             "rabbitmq_prometheus",
-            "rabbitmq_random_exchange");
+            "rabbitmq_random_exchange",
+            "rabbitmq_shovel",
+            "rabbitmq_shovel_management");
 
     private final Console console;
 

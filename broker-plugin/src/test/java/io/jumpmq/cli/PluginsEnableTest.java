@@ -10,7 +10,13 @@ class PluginsEnableTest {
     @Test
     void builtInPluginsSucceedWithoutANode() {
         CommandLineRun run = CommandLineRun.of(
-                "plugins", "enable", "--offline", "rabbitmq_consistent_hash_exchange", "rabbitmq_management");
+                "plugins",
+                "enable",
+                "--offline",
+                "rabbitmq_consistent_hash_exchange",
+                "rabbitmq_management",
+                "rabbitmq_shovel",
+                "rabbitmq_shovel_management");
 
         assertThat(run.code()).as(run.err()).isZero();
         assertThat(run.out())
@@ -19,17 +25,17 @@ class PluginsEnableTest {
 
     @Test
     void anyOtherPluginFailsTheCommand() {
-        CommandLineRun run = CommandLineRun.of("plugins", "enable", "rabbitmq_management", "rabbitmq_shovel");
+        CommandLineRun run = CommandLineRun.of("plugins", "enable", "rabbitmq_management", "rabbitmq_federation");
 
         assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
-        assertThat(run.err()).contains("cannot enable rabbitmq_shovel: not built in");
+        assertThat(run.err()).contains("cannot enable rabbitmq_federation: not built in");
         assertThat(run.out()).isEmpty();
     }
 
     @Test
     void disablingABuiltInPluginWarnsThatItStays() {
         CommandLineRun run =
-                CommandLineRun.of("plugins", "disable", "-q", "--online", "rabbitmq_prometheus", "rabbitmq_shovel");
+                CommandLineRun.of("plugins", "disable", "-q", "--online", "rabbitmq_prometheus", "rabbitmq_federation");
 
         assertThat(run.code()).isZero();
         assertThat(run.err().strip()).isEqualTo("Warning: plugin rabbitmq_prometheus is built in and stays enabled.");

@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,12 +30,14 @@ class RabbitMqExportsTest {
     private JumpMq start(String version) throws IOException {
         try (var in = Objects.requireNonNull(
                 RabbitMqExportsTest.class.getResourceAsStream("/management/exports/rabbitmq-" + version + ".json"))) {
+            // The exported shovel names another host, which a test must not connect to.
+            String export = new String(in.readAllBytes(), UTF_8).replace("amqp://archive", "amqp:///shop");
             return JumpMq.builder()
                     .host("127.0.0.1")
                     .port(0)
                     .management(0)
                     .dataDirectory(folder)
-                    .definitions(in.readAllBytes())
+                    .definitions(export.getBytes(UTF_8))
                     .start();
         }
     }
@@ -110,6 +113,7 @@ class RabbitMqExportsTest {
                         .path("value")
                         .asText())
                 .isEqualTo("rabbit@old-host");
+        assertThat(names(admin.get("shovels/shop").json())).containsExactly("to-archive");
         JsonNode again = admin.get("definitions").expect(200).json();
         assertThat(again.path("topic_permissions")).hasSize(1);
         assertThat(again.path("global_parameters"))

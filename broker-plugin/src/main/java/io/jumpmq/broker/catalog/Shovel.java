@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import io.jumpmq.value.ShortString;
 
 /**
  * A dynamic shovel as the catalog stores it.
@@ -23,12 +24,25 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         return ShovelSettings.of(value);
     }
 
-    public static boolean isSupported(ClusterRecord cluster) {
-        return cluster.allKnow(VERSION);
+    /**
+     * Checks that a cluster can store and run it.
+     *
+     * @param others how many other shovels the cluster has
+     * @throws AmqpException PRECONDITION_FAILED if it cannot
+     */
+    public void requireAcceptable(ClusterRecord cluster, int others) {
+        requireSupported(cluster);
+        if (name.isEmpty() || !ShortString.fits(name)) {
+            throw Policy.invalid("a shovel's name must have 1 to " + ShortString.MAX_BYTES + " bytes");
+        }
+        ShovelSettings.of(value);
+        if (others >= MAX_COUNT) {
+            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "the limit of " + MAX_COUNT + " shovels is reached");
+        }
     }
 
-    public static void requireSupported(ClusterRecord cluster) {
-        if (!isSupported(cluster)) {
+    static void requireSupported(ClusterRecord cluster) {
+        if (!cluster.allKnow(VERSION)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "shovels are not supported by all nodes of the cluster: finish the upgrade first");

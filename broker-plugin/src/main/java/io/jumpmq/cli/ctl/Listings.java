@@ -350,10 +350,32 @@ final class Listings {
                 false);
     }
 
-    static final Listing PARAMETERS = new Listing(
-            "Listing runtime parameters for vhost \"%s\" ...",
-            (unused, arguments) -> ManagementClient.path("parameters"),
-            columns("component", "name", "value"),
-            List.of("component", "name", "value"),
-            false);
+    static final Listing SHOVELS = shovels(columns(
+            "name",
+            "vhost",
+            "type",
+            "state",
+            "node",
+            "source=src_uri",
+            "source_protocol=src_protocol",
+            "source_queue=src_queue",
+            "source_exchange=src_exchange",
+            "source_exchange_key=src_exchange_key",
+            "destination=dest_uri",
+            "destination_protocol=dest_protocol",
+            "destination_queue=dest_queue",
+            "destination_exchange=dest_exchange",
+            "destination_exchange_key=dest_exchange_key",
+            "forwarded",
+            "pending",
+            "remaining",
+            "remaining_unacked",
+            "last_changed=timestamp",
+            "termination_reason=reason"));
+
+    private static Listing shovels(Map<String, String> columns) {
+        return new Listing(
+                "Shovel status in vhost %s ...",
+                (vhost, unused) -> inVhost("shovels", vhost), columns, List.copyOf(columns.keySet()), false);
+    }
 }

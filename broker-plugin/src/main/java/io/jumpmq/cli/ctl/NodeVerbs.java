@@ -124,9 +124,11 @@ final class NodeVerbs {
                     "list_topic_permissions",
                     "list_policies",
                     "list_operator_policies",
-                    "list_parameters")) {
+                    "shovel_status")) {
                 section(ctl, verb, List.of());
             }
+            ParameterVerbs.list(ctl, false);
+            ctl.console().print("\n");
         }
     }
 

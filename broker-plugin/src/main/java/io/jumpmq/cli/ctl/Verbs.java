@@ -10,8 +10,8 @@ import java.util.TreeMap;
 /** All verbs, by name. */
 final class Verbs {
     private static final int ANY_NUMBER = 64;
-    private static final List<String> UNSUPPORTED = List.of(
-            "stop", "reset", "force_reset", "eval", "shutdown", "sync_queue", "set_parameter", "clear_parameter");
+    private static final List<String> UNSUPPORTED =
+            List.of("stop", "reset", "force_reset", "eval", "shutdown", "sync_queue");
 
     static final Map<String, Verb> ALL = all();
 
@@ -34,7 +34,7 @@ final class Verbs {
         StatusVerbs.addTo(all);
         CheckVerbs.addTo(all);
         ClusterVerbs.addTo(all);
-        all.put("list_parameters", Listings.PARAMETERS.verb("list_parameters", 0));
+        ParameterVerbs.addTo(all);
         for (String verb : UNSUPPORTED) {
             all.put(verb, new Verb(verb, 0, ANY_NUMBER, (ctl, args) -> {
                 throw new CtlException(

@@ -51,6 +51,7 @@ public final class ApiRoutes {
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);
         new ParameterResources().addTo(routes);
+        new ShovelResources(node, gathering).addTo(routes);
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes);
         new RingResources(node, gathering, queues, pauses).addTo(routes);

@@ -11,9 +11,10 @@ import io.jumpmq.management.http.Routes;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /parameters}: limits and operator policies, which have paths of their own, too. */
+/** {@code /parameters}: shovels, and the limits and operator policies that also have paths of their own. */
 final class ParameterResources {
     void addTo(Routes routes) {
         String one = "/parameters/{component}/{vhost}/{name}";
@@ -23,7 +24,7 @@ final class ParameterResources {
                         "/parameters/{component}/{vhost}",
                         call -> list(call, List.of(call.visibleVhost()), is(call, "component")))
                 .get(one, call -> Listing.of(call, one(call)))
-                .put(one, Call::requireAdministrator, this::put)
+                .put(one, ParameterResources::requireChanger, this::put)
                 .delete(one, this::delete);
     }
 
@@ -31,12 +32,32 @@ final class ParameterResources {
         return parameter -> call.at(field).equals(parameter.get(field));
     }
 
+    private static boolean isShovel(Call call) {
+        return call.at("component").equals(RuntimeParameters.SHOVEL);
+    }
+
+    private static void requireChanger(Call call) {
+        if (isShovel(call)) {
+            call.requirePolicymaker();
+            ShovelParameters.requireManager(call);
+        } else {
+            call.requireAdministrator();
+        }
+    }
+
+    /** The tag {@code monitoring} shows all virtual hosts, but not the passwords of their shovels. */
+    private static Stream<Map<String, @Nullable Object>> readable(Call call, VirtualHost vhost) {
+        boolean showsShovels = ShovelParameters.mayManage(call, vhost.name());
+        return RuntimeParameters.of(vhost).stream()
+                .filter(parameter -> showsShovels || !RuntimeParameters.SHOVEL.equals(parameter.get("component")));
+    }
+
     private static Answer list(Call call, List<VirtualHost> vhosts, Predicate<Map<String, @Nullable Object>> which) {
         call.requirePolicymaker();
         return Listing.of(
                 call,
                 vhosts.stream()
-                        .flatMap(vhost -> RuntimeParameters.of(vhost).stream())
+                        .flatMap(vhost -> readable(call, vhost))
                         .filter(which)
                         .toList(),
                 parameter -> String.valueOf(parameter.get("name")),
@@ -45,7 +66,7 @@ final class ParameterResources {
 
     private static Map<String, @Nullable Object> one(Call call) {
         call.requirePolicymaker();
-        return RuntimeParameters.of(call.visibleVhost()).stream()
+        return readable(call, call.visibleVhost())
                 .filter(is(call, "component").and(is(call, "name")))
                 .findFirst()
                 .orElseThrow(HttpError::notFound);
@@ -57,21 +78,25 @@ final class ParameterResources {
         fields.require("value");
         boolean isNew = RuntimeParameters.of(vhost).stream()
                 .noneMatch(is(call, "component").and(is(call, "name")));
-        Command command =
-                RuntimeParameters.command(call.at("component"), vhost.name(), call.at("name"), fields.object("value"));
+        Command command = isShovel(call)
+                ? ShovelParameters.command(call, vhost.name(), fields)
+                : RuntimeParameters.command(
+                        call.at("component"), vhost.name(), call.at("name"), fields.object("value"));
         call.carryOut(command);
         ReplicationLog.carriedOut(call, command);
         return Answer.put(isNew);
     }
 
     private Answer delete(Call call) {
-        call.requireAdministrator();
+        requireChanger(call);
         one(call);
         String vhost = call.visibleVhost().name();
         call.carryOut(
-                call.at("component").equals(RuntimeParameters.LIMITS)
-                        ? new Command.SetVhostLimits(vhost, VhostLimits.NONE)
-                        : new Command.DeletePolicy(vhost, call.at("name"), true));
+                switch (call.at("component")) {
+                    case RuntimeParameters.LIMITS -> new Command.SetVhostLimits(vhost, VhostLimits.NONE);
+                    case RuntimeParameters.SHOVEL -> new Command.DeleteShovel(vhost, call.at("name"));
+                    default -> new Command.DeletePolicy(vhost, call.at("name"), true);
+                });
         return Answer.done();
     }
 }

@@ -17,6 +17,8 @@ final class PluginDocuments {
         all.add(builtIn(node, "rabbitmq_delayed_message_exchange", List.of("x-delayed-message")));
         all.add(builtIn(node, "rabbitmq_management", List.of()));
         all.add(builtIn(node, "rabbitmq_prometheus", List.of()));
+        all.add(builtIn(node, "rabbitmq_shovel", List.of()));
+        all.add(builtIn(node, "rabbitmq_shovel_management", List.of()));
         for (Node.Plugin plugin : node.plugins()) {
             Map<String, Object> map = document(plugin.name(), plugin.version(), plugin.exchangeTypes());
             map.put("file", plugin.file().toString());

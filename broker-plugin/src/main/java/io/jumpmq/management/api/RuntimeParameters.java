@@ -2,10 +2,12 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VhostLimits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,10 +15,14 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What RabbitMQ calls runtime parameters: a virtual host's limits and its operator policies. */
+/** What RabbitMQ calls runtime parameters: a virtual host's limits, operator policies and shovels. */
 public final class RuntimeParameters {
     public static final String LIMITS = "vhost-limits";
     public static final String OPERATOR_POLICY = "operator_policy";
+    public static final String SHOVEL = "shovel";
+
+    /** The field with the user whose permissions a shovel acts with. */
+    public static final String DECLARED_BY = "declared_by";
 
     private RuntimeParameters() {}
 
@@ -31,11 +37,18 @@ public final class RuntimeParameters {
             document.keySet().removeAll(Set.of("vhost", "name"));
             all.add(document(OPERATOR_POLICY, vhost, policy.name(), document));
         });
+        for (Shovel shovel : vhost.shovels()) {
+            Map<String, @Nullable Object> document = document(SHOVEL, vhost, shovel.name(), Json.of(shovel.value()));
+            if (!shovel.user().isEmpty()) {
+                document.put(DECLARED_BY, shovel.user());
+            }
+            all.add(document);
+        }
         return all;
     }
 
     /**
-     * The command that sets a parameter.
+     * The command that sets a parameter other than a {@linkplain ShovelParameters shovel}.
      *
      * @throws HttpError when nothing here knows such a component, or the value makes no sense
      */

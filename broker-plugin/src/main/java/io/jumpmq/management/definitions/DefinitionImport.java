@@ -3,6 +3,8 @@ package io.jumpmq.management.definitions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.DestinationKind;
@@ -15,7 +17,9 @@ import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueOption;
 import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.AccessResources;
@@ -26,6 +30,7 @@ import io.jumpmq.management.api.MissingReplicas;
 import io.jumpmq.management.api.PolicyResources;
 import io.jumpmq.management.api.RingDocuments;
 import io.jumpmq.management.api.RuntimeParameters;
+import io.jumpmq.management.api.ShovelParameters;
 import io.jumpmq.management.api.TopicPermissionResources;
 import io.jumpmq.management.api.UserLimitResources;
 import io.jumpmq.management.definitions.ImportCommands.Stage;
@@ -75,6 +80,12 @@ final class DefinitionImport {
     /** The elements of the file's policies, by virtual host. */
     private final Map<String, Map<Policy, Element>> policies = new LinkedHashMap<>();
 
+    /** The virtual hosts of the file. */
+    private final Set<String> vhosts = new HashSet<>();
+
+    /** The shovels of the broker and of the file, as their virtual host and name. */
+    private final Set<List<String>> shovels = new HashSet<>();
+
     private boolean isJumpMqExport;
 
     /**
@@ -86,6 +97,7 @@ final class DefinitionImport {
         this.node = node;
         this.into = into;
         this.nodes = node.cluster().members().size();
+        node.broker().catalog().shovels().forEach(shovel -> shovels.add(List.of(shovel.vhost(), shovel.name())));
     }
 
     /**
@@ -212,6 +224,8 @@ final class DefinitionImport {
                     && set.limits().maxQueues().orElse(Integer.MAX_VALUE)
                             > vhost.limits().maxQueues().orElse(Integer.MAX_VALUE);
             return isLooser ? Stage.ACCESS : Stage.LIMITS;
+        } else if (command instanceof Command.SetShovel) {
+            return Stage.SHOVELS;
         } else if (command instanceof Command.DeclareExchange
                 || (command instanceof Command.Bind bind && isForbiddenByOrdering(bind))) {
             return Stage.EXCHANGES;
@@ -264,6 +278,7 @@ final class DefinitionImport {
 
     private void addVhost(Element element, Fields fields) {
         Fields metadata = fields.object("metadata");
+        vhosts.add(element.name);
         String type = fields.text("default_queue_type", metadata.text("default_queue_type", ""));
         boolean streams = type.equals("stream") || type.equals("rabbit_stream_queue");
         element.add(new Command.CreateVhost(
@@ -331,9 +346,30 @@ final class DefinitionImport {
                         component, element.vhost(), fields.requiredText("name"), fields.object("value")));
                 warnOfUnknownLimits(element, fields.object("value"), AccessResources.LIMITS);
             }
-            case "shovel" -> element.skip("shovels are not supported");
+            case RuntimeParameters.SHOVEL -> addShovel(element, fields);
             case "federation-upstream", "federation-upstream-set" -> element.skip(NO_FEDERATION);
             default -> element.skip("parameters of this component are not supported");
+        }
+    }
+
+    /** A shovel that cannot run is skipped, so that a file that 0.2.0 accepted still starts a node. */
+    private void addShovel(Element element, Fields fields) {
+        Catalog catalog = node.broker().catalog();
+        String vhost = element.vhost();
+        if (catalog.vhost(vhost) == null && !vhosts.contains(vhost)) {
+            element.skip("its virtual host does not exist");
+            return;
+        }
+        try {
+            String user = fields.text(RuntimeParameters.DECLARED_BY, "");
+            Shovel shovel = new Shovel(vhost, element.name, user, ShovelParameters.value(fields));
+            List<String> key = List.of(vhost, shovel.name());
+            shovel.requireAcceptable(catalog.cluster(), shovels.size() - (shovels.contains(key) ? 1 : 0));
+            ChangeCodec.require(new Change.ShovelSet(shovel));
+            shovels.add(key);
+            element.add(new Command.SetShovel(shovel));
+        } catch (HttpError | AmqpException e) {
+            element.skip(String.valueOf(e.getMessage()));
         }
     }
 

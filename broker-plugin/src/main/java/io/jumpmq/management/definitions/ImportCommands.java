@@ -24,7 +24,9 @@ final class ImportCommands {
         /** Policies, then the queues that they place, then bindings and rings. */
         TOPOLOGY,
         /** Limits that become tighter. */
-        LIMITS
+        LIMITS,
+        /** Shovels, which would otherwise declare the queues that they find missing. */
+        SHOVELS
     }
 
     private record Step(Stage stage, String place, Command command) {}

@@ -106,6 +106,11 @@ public final class Fields {
         return Json.table(value);
     }
 
+    /** All fields as a table. */
+    public FieldTable table() {
+        return Json.table(object);
+    }
+
     /** An object, perhaps written as a list of its entries, each a pair; an empty one when it is not there. */
     public Fields object(String name) {
         JsonNode value = object.get(name);

@@ -27,6 +27,7 @@ final class Metrics {
     private final ElasticMetrics elastic;
     private final StuckMetrics stuck;
     private final DelayMetrics delays;
+    private final ShovelMetrics shovels;
     private final DeduplicationMetrics deduplication;
     private final StoreMetrics store;
     private final ClusterMetrics cluster;
@@ -45,6 +46,7 @@ final class Metrics {
         this.elastic = new ElasticMetrics(node);
         this.stuck = new StuckMetrics(node);
         this.delays = new DelayMetrics(node);
+        this.shovels = new ShovelMetrics(node.broker());
         this.deduplication = new DeduplicationMetrics(node);
         this.store = new StoreMetrics(node.broker().store());
         this.cluster = new ClusterMetrics(node);
@@ -100,6 +102,7 @@ final class Metrics {
         elastic.addTo(own);
         stuck.addTo(own);
         delays.addTo(own);
+        shovels.addTo(own);
         deduplication.addTo(own);
         node.addOwnTo(own);
         cluster.addTo(own);

@@ -359,6 +359,8 @@ class ExchangePluginTest {
                         "rabbitmq_delayed_message_exchange",
                         "rabbitmq_management",
                         "rabbitmq_prometheus",
+                        "rabbitmq_shovel",
+                        "rabbitmq_shovel_management",
                         "modulus-hash");
         assertThat(node.path("applications").findValuesAsText("name")).containsExactly("jumpmq", "modulus-hash");
 
@@ -373,6 +375,8 @@ class ExchangePluginTest {
                         [E*] rabbitmq_delayed_message_exchange development
                         [E*] rabbitmq_management               development
                         [E*] rabbitmq_prometheus               development
+                        [E*] rabbitmq_shovel                   development
+                        [E*] rabbitmq_shovel_management        development
                         [E*] modulus-hash                      1.0.0
                         """.replace("NODE", name));
         assertThat(run("list", "-m", "-q", "mod.*hash")).isEqualTo("0\nmodulus-hash\n");
@@ -385,8 +389,8 @@ class ExchangePluginTest {
                         + "\"running\":true,\"version\":\"1.0.0\",\"running_version\":\"1.0.0\"}],"
                         + "\"status\":\"running\"}\n");
         assertThat(run("is_enabled", "modulus-hash", "rabbitmq_management")).startsWith("0\n");
-        assertThat(run("is_enabled", "rabbitmq_shovel"))
-                .isEqualTo("1\nPlugin rabbitmq_shovel is not enabled on node " + name + "\n");
+        assertThat(run("is_enabled", "rabbitmq_federation"))
+                .isEqualTo("1\nPlugin rabbitmq_federation is not enabled on node " + name + "\n");
         assertThat(run("list", "(")).startsWith("2\n");
     }
 

@@ -30,12 +30,12 @@ class ImportReportTest {
         {"exchanges": [{"name": "delay", "vhost": "/", "type": "x-delayed-message",
                         "arguments": {"x-delayed-type": "x-recent-history"}}],
          "queues": [{"name": "events", "vhost": "/", "type": "stream"}, {"name": "jobs", "vhost": "/"}],
-         "parameters": [{"component": "shovel", "vhost": "/", "name": "move", "value": {}}],
+         "parameters": [{"component": "shovel", "vhost": "/", "name": "move", "value": {"src-protocol": "amqp10"}}],
          "bindings": [{"source": "delay", "vhost": "/", "destination": "jobs", "routing_key": "k"},
                       {"source": "amq.topic", "vhost": "/", "destination": "events"}]}
         """;
     private static final List<String> SKIPPED = List.of(
-            "shovel parameter 'move' in vhost '/': shovels are not supported",
+            "shovel parameter 'move' in vhost '/': Validation failed: AMQP 1.0 shovels are not supported: set src-protocol to amqp091",
             "queue 'events' in vhost '/': streams are not supported",
             "exchange 'delay' in vhost '/': unsupported exchange type x-recent-history: no plugin provides it",
             "binding from exchange 'delay' to queue 'jobs' with key 'k' in vhost '/': its source was skipped",

@@ -12,7 +12,6 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
-import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
@@ -195,19 +194,9 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> setShovel(Command.SetShovel command) {
-        Shovel.requireSupported(catalog.cluster());
         Shovel shovel = command.shovel();
         Shovel existing = catalog.requireVhost(shovel.vhost()).shovel(shovel.name());
-        if (shovel.name().isEmpty()) {
-            throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a shovel needs a name");
-        }
-        Topology.requireShort("shovel name", shovel.name());
-        ShovelSettings.of(shovel.value());
-        if (existing == null && catalog.shovels().size() >= Shovel.MAX_COUNT) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "cannot declare " + shovel + ": the limit of " + Shovel.MAX_COUNT + " shovels is reached");
-        }
+        shovel.requireAcceptable(catalog.cluster(), catalog.shovels().size() - (existing == null ? 0 : 1));
         return shovel.equals(existing) ? List.of() : List.of(new Change.ShovelSet(shovel));
     }
 

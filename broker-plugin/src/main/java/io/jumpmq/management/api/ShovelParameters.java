@@ -1,0 +1,79 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.security.User;
+import io.jumpmq.value.FieldTable;
+import java.util.Objects;
+
+/** Reads a shovel from its runtime parameter, and checks that its declarer gains no rights through it. */
+public final class ShovelParameters {
+    private ShovelParameters() {}
+
+    /**
+     * The field {@code value} of a parameter.
+     *
+     * @throws HttpError 400 if it is not an object. The text does not quote it, since it may contain passwords
+     */
+    public static FieldTable value(Fields parameter) {
+        JsonNode value = Json.withoutPairs(parameter.node().path("value"));
+        if (!value.isObject()) {
+            throw invalid("a shovel's value must be a JSON object");
+        }
+        return new Fields(value).table();
+    }
+
+    /** The command that declares a shovel for the user of a request. */
+    static Command command(Call call, String vhost, Fields parameter) {
+        // The catalog has no permissions for a token's holder, and may have those of another user with the same name.
+        String caller = call.user() instanceof User ? call.user().name() : "";
+        String declarer = call.isAdministrator() ? parameter.text(RuntimeParameters.DECLARED_BY, caller) : caller;
+        Shovel shovel = new Shovel(vhost, call.at("name"), declarer, value(parameter));
+        for (ShovelUri uri : shovel.settings().uris()) {
+            if (uri.namesFiles() && !call.isAdministrator()) {
+                throw invalid("only an administrator may name cacertfile, certfile or keyfile in a URI");
+            } else if (uri.isLocal() && (uri.user() == null || uri.password() == null)) {
+                requireUsable(call, uri, declarer);
+            }
+        }
+        return new Command.SetShovel(shovel);
+    }
+
+    /** Checks an end in this broker that no password protects. */
+    private static void requireUsable(Call call, ShovelUri uri, String declarer) {
+        String actor = Objects.requireNonNullElse(uri.user(), declarer);
+        if (!call.isAdministrator() && (declarer.isEmpty() || !actor.equals(declarer))) {
+            throw invalid("the URI " + uri + " needs a user and a password, because "
+                    + (declarer.isEmpty()
+                            ? "a shovel cannot act with the permissions of a token"
+                            : "it names another user"));
+        }
+        User user = call.broker().catalog().user(actor);
+        if (!actor.isEmpty() && (user == null || !user.mayEnter(uri.vhost()))) {
+            throw invalid("user \"" + actor + "\" may not connect to vhost \"" + uri.vhost() + "\"");
+        } else if (call.broker().catalog().vhost(uri.vhost()) == null) {
+            throw invalid("no vhost \"" + uri.vhost() + "\"");
+        }
+    }
+
+    /** Administrators may read and change the shovels of every virtual host; other users only where they have permissions. */
+    static boolean mayManage(Call call, String vhost) {
+        return call.isAdministrator() || call.user().mayEnter(vhost);
+    }
+
+    static void requireManager(Call call) {
+        if (!mayManage(call, call.visibleVhost().name())) {
+            throw HttpError.notAuthorised("User not authorised to access virtual host");
+        }
+    }
+
+    private static HttpError invalid(String reason) {
+        return HttpError.badRequest("Validation failed: " + reason);
+    }
+}

@@ -1,0 +1,200 @@
+package io.jumpmq.management.api;
+
+import io.jumpmq.broker.ShovelWorkers;
+import io.jumpmq.broker.ShovelWorkers.State;
+import io.jumpmq.broker.ShovelWorkers.Status;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** {@code /shovels}: the status of shovels, gathered from the nodes that run them. It contains no passwords. */
+final class ShovelResources {
+    private static final DateTimeFormatter TIMESTAMP =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final String NO_NODE = "no reachable node runs it";
+
+    private final Node node;
+    private final Function<Call, List<ScatterGather.Part>> statuses;
+    private final Function<Call, List<ScatterGather.Part>> restarts;
+
+    ShovelResources(Node node, ScatterGather gathering) {
+        this.node = node;
+        this.statuses = gathering.each("shovels", this::ownStatuses);
+        this.restarts = gathering.each("restart shovel", this::restartOwn);
+    }
+
+    void addTo(Routes routes) {
+        String one = "/shovels/vhost/{vhost}/{name}";
+        routes.get("/shovels", this::list)
+                .get("/shovels/{vhost}", this::list)
+                .get(one, this::show)
+                .delete(one, this::delete)
+                .delete(one + "/restart", this::restart);
+    }
+
+    /** The shovels that the path names: all, those of a virtual host, or exactly one. */
+    private List<Shovel> selected(Call call) {
+        call.requireMonitor();
+        if (!call.path().containsKey("vhost")) {
+            return node.broker().catalog().shovels();
+        } else if (!call.path().containsKey("name")) {
+            return call.visibleVhost().shovels();
+        }
+        Shovel shovel = call.visibleVhost().shovel(call.at("name"));
+        if (shovel == null) {
+            throw HttpError.notFound();
+        }
+        return List.of(shovel);
+    }
+
+    private Answer list(Call call) {
+        return Listing.of(
+                call, documents(call, selected(call)), shovel -> String.valueOf(shovel.get("name")), shovel -> shovel);
+    }
+
+    /** RabbitMQ answers with the runtime parameter here, so the document has its fields too. */
+    private Answer show(Call call) {
+        Shovel shovel = selected(call).get(0);
+        ShovelSettings settings = shovel.settings();
+        Map<String, @Nullable Object> value = Json.of(shovel.value());
+        value.put(
+                "src-uri",
+                withoutPasswords(value.get("src-uri"), settings.source().end()));
+        value.put(
+                "dest-uri",
+                withoutPasswords(value.get("dest-uri"), settings.target().end()));
+        Map<String, @Nullable Object> document =
+                documents(call, List.of(shovel)).get(0);
+        document.put("component", RuntimeParameters.SHOVEL);
+        document.put("value", value);
+        return Listing.of(call, document);
+    }
+
+    private static Object withoutPasswords(@Nullable Object given, ShovelSettings.End end) {
+        List<String> uris = end.uris().stream().map(ShovelUri::shown).toList();
+        return given instanceof List ? uris : uris.get(0);
+    }
+
+    /** As in RabbitMQ, deleting a missing shovel succeeds. */
+    private Answer delete(Call call) {
+        call.requireMonitor();
+        ShovelParameters.requireManager(call);
+        if (call.visibleVhost().shovel(call.at("name")) != null) {
+            call.carryOut(new Command.DeleteShovel(call.at("vhost"), call.at("name")));
+        }
+        return Answer.done();
+    }
+
+    /** If all nodes answer and none runs the shovel yet, it is about to start anyway. */
+    private Answer restart(Call call) {
+        List<ScatterGather.Part> parts = restarts.apply(call);
+        if (parts.stream().anyMatch(part -> part.document() == null)
+                && parts.stream().noneMatch(part -> Boolean.TRUE.equals(part.document()))) {
+            throw new HttpError(503, "unreachable", "cannot restart the shovel: " + NO_NODE);
+        }
+        return Answer.done();
+    }
+
+    private Answer restartOwn(Call call) {
+        Shovel shovel = selected(call).get(0);
+        ShovelParameters.requireManager(call);
+        ShovelWorkers workers = node.broker().shovels();
+        boolean isOwn = workers.status(shovel) != null;
+        workers.restart(shovel);
+        return Answer.of(isOwn);
+    }
+
+    private List<Map<String, @Nullable Object>> documents(Call call, List<Shovel> shovels) {
+        List<ScatterGather.Part> parts = shovels.isEmpty() ? List.of() : statuses.apply(call.withoutQuery());
+        Map<String, Map<String, @Nullable Object>> reported = new HashMap<>();
+        for (ScatterGather.Part part : parts) {
+            for (Map<String, @Nullable Object> one : Listing.maps(part.document())) {
+                // While a shovel changes nodes, the old node may still report that its worker ended.
+                reported.merge(
+                        key(one.get("vhost"), one.get("name")),
+                        one,
+                        (first, second) -> first.containsKey("reason") ? second : first);
+            }
+        }
+        State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
+        Status unreported = new Status(state, NO_NODE, node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
+        return shovels.stream()
+                .map(shovel -> Objects.requireNonNullElseGet(
+                        reported.get(key(shovel.vhost(), shovel.name())), () -> document(shovel, unreported, "")))
+                .toList();
+    }
+
+    private static String key(@Nullable Object vhost, @Nullable Object name) {
+        return Json.text(List.of(String.valueOf(vhost), String.valueOf(name)));
+    }
+
+    private Answer ownStatuses(Call call) {
+        List<Map<String, @Nullable Object>> own = new ArrayList<>();
+        for (Shovel shovel : selected(call)) {
+            Status status = node.broker().shovels().status(shovel);
+            if (status != null) {
+                own.add(document(shovel, status, node.name()));
+            }
+        }
+        return Answer.of(own);
+    }
+
+    private static Map<String, @Nullable Object> document(Shovel shovel, Status status, String nodeName) {
+        ShovelSettings settings = shovel.settings();
+        String state = status.state().name().toLowerCase(Locale.ROOT);
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("name", shovel.name());
+        map.put("vhost", shovel.vhost());
+        map.put("type", "dynamic");
+        map.put("node", nodeName);
+        map.put("timestamp", TIMESTAMP.format(Instant.ofEpochMilli(status.sinceMillis())));
+        map.put("state", state);
+        if (status.state() == State.TERMINATED) {
+            map.put("reason", status.reason());
+        } else if (status.state() != State.STARTING) {
+            map.put("blocked_status", state);
+        }
+        describe(map, "src_", settings.source().end(), status.sourceUri());
+        describe(map, "dest_", settings.target().end(), status.targetUri());
+        map.put("forwarded", status.forwarded());
+        map.put("pending", status.pending());
+        map.put("remaining", remaining(status, status.pending()));
+        map.put("remaining_unacked", remaining(status, 0));
+        return map;
+    }
+
+    private static Object remaining(Status status, long received) {
+        return status.remaining().isEmpty()
+                ? "unlimited"
+                : Math.max(0, status.remaining().getAsLong() - received);
+    }
+
+    private static void describe(Map<String, @Nullable Object> map, String side, ShovelSettings.End end, int uri) {
+        // A worker may still report the index of a URI from before the shovel was replaced.
+        map.put(side + "uri", end.uris().get(uri < end.uris().size() ? uri : 0).shown());
+        map.put(side + "protocol", end.protocol());
+        map.computeIfAbsent(side + "queue", absent -> end.queue());
+        map.computeIfAbsent(side + "exchange", absent -> end.exchange());
+        map.computeIfAbsent(side + "exchange_key", absent -> end.exchangeKey());
+    }
+}
