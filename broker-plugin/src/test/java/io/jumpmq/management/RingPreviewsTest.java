@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -154,6 +155,23 @@ class RingPreviewsTest {
         assertThat(List.of("show slip", "check slip"))
                 .allSatisfy(command -> assertThat(ring(command).out())
                         .contains("WARNING: x-hash-header has no effect on this exchange: use the name hash-header"));
+    }
+
+    @Test
+    void aKeyFileIsTestedAgainstTheLiveBuckets() {
+        ring("set x a=0 c=1 --yes");
+        String owner =
+                api.get("rings/%2F/x/locate?key=hot").json().path("destination").asText();
+
+        CommandLineRun run = CommandLineRun.withInput(
+                "key,count\nhot,100\n".getBytes(UTF_8),
+                ("uniformity --keys - --exchange x --by-message --max-load 1.5 --username guest --uri http://127.0.0.1:"
+                                + broker.managementPort())
+                        .split(" "));
+
+        assertThat(run.code()).isOne();
+        assertThat(run.out()).contains("hot: 100.0% of all messages, to " + owner);
+        assertThat(api.get("rings/%2F/x").json().path("routed").asInt()).isZero();
     }
 
     @Test

@@ -58,6 +58,36 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @ParameterizedTest
+    @ValueSource(
+            strings = {"stuck", "stuck work", "peek work", "members work", "locate work ada", "preview work --add 1"})
+    void everyVerbTakesEveryFormatUnderBothNames(String verb) throws Exception {
+        declareRetrying("classic");
+        stick("ada");
+        await().until(() -> queues(0, "stuck").contains("work"));
+
+        for (String option : List.of(" --format ", " --formatter ")) {
+            assertThat(Api.json(queues(0, verb + option + "json"))).isNotEmpty();
+            assertThat(queues(0, verb + option + "csv")).startsWith("\"");
+            assertThat(queues(0, verb + option + "table -s")).contains("\t");
+            assertThat(queues(0, verb + option + "pretty_table")).contains("┌");
+            assertThat(queues(0, verb + option + "text")).contains("  ").doesNotContain("\t");
+        }
+    }
+
+    @Test
+    void theTextFormatIsAlignedAndMembersCountsTheStuckKeys() throws Exception {
+        declareRetrying("classic");
+        stick("a-long-key");
+
+        assertThat(queues(0, "stuck work --format text -q"))
+                .startsWith("key         state     age")
+                .contains("\na-long-key  retrying  ");
+        await().untilAsserted(() -> assertThat(queues(0, "members work")).contains("Stuck keys: 1;"));
+        queues(64, "stuck work --format json --formatter csv");
+        queues(2, "members work --formatter yaml");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"classic", "quorum"})
     void aKeyIsFoundSkippedAndRedriven(String type) throws Exception {
         declareRetrying(type);

@@ -22,7 +22,7 @@ public final class HotKeys {
     private static final int MIN_SEEN = 8;
 
     private final Map<Key, Count> counts = new HashMap<>();
-    private final int fadeAt;
+    private final long fadeAt;
     private long sampled;
 
     /** The count of the keys that gave up their places last. */
@@ -55,7 +55,7 @@ public final class HotKeys {
     }
 
     /** Halves its counts whenever they add up to {@code fadeAt}. */
-    public HotKeys(int fadeAt) {
+    public HotKeys(long fadeAt) {
         this.fadeAt = fadeAt;
     }
 
@@ -66,14 +66,19 @@ public final class HotKeys {
 
     /** Notes the key of a message, with the hash that places it: a long, typed or missing key does not yield it. */
     public synchronized void see(byte[] bytes, long hash) {
-        count(Key.of(bytes, hash));
+        see(bytes, hash, 1);
+    }
+
+    /** The same for several messages. */
+    public synchronized void see(byte[] bytes, long hash, long messages) {
+        count(Key.of(bytes, hash), messages);
     }
 
     synchronized void seeAll(List<Key> keys) {
-        keys.forEach(this::count);
+        keys.forEach(key -> count(key, 1));
     }
 
-    private void count(Key key) {
+    private void count(Key key, long messages) {
         Count count = counts.get(key);
         if (count == null) {
             if (counts.size() == COUNTERS) {
@@ -84,8 +89,9 @@ public final class HotKeys {
             count.error = evicted;
             counts.put(key, count);
         }
-        count.count++;
-        if (++sampled == fadeAt) {
+        count.count += messages;
+        sampled += messages;
+        if (sampled >= fadeAt) {
             sampled /= 2;
             evicted /= 2;
             counts.values().forEach(each -> {

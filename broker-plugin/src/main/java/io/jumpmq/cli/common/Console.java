@@ -23,6 +23,8 @@ public final class Console {
 
     private static final String INTERACTIVE_PROPERTY = "jumpmq.interactive";
 
+    private static final String OUTPUT_PROPERTY = "jumpmq.output.terminal";
+
     private static final int BUFFER = 1 << 16;
 
     private final InputStream in;
@@ -72,6 +74,11 @@ public final class Console {
 
     public boolean progress() {
         return progress;
+    }
+
+    /** Whether standard output is a terminal, and not a file or a pipe. */
+    public static boolean printsToTerminal() {
+        return Boolean.getBoolean(OUTPUT_PROPERTY);
     }
 
     public boolean interactive() {

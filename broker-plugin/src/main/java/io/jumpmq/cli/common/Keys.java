@@ -44,9 +44,7 @@ public final class Keys {
             throw new UsageException("cannot read the keys (one per line): " + e.getMessage());
         }
         lines.end();
-        return lines.firstLines.entrySet().stream()
-                .map(first -> "note: line " + first.getValue() + " " + first.getKey())
-                .toList();
+        return lines.notes.list();
     }
 
     /** A taker of hexadecimal lines that hands on the bytes they stand for. */
@@ -67,8 +65,7 @@ public final class Keys {
     private static final class Lines implements TextStream.LineHandler {
         private final Taker taker;
 
-        /** Lines that are valid keys, but more often a slip: the first of each kind. */
-        private final Map<String, Long> firstLines = new LinkedHashMap<>();
+        private final Notes notes = new Notes();
 
         private long line;
         private long lastKeyLine;
@@ -82,7 +79,7 @@ public final class Keys {
             line++;
             if (length > 0) {
                 takeBlanksUpTo(line - 1);
-                inspect(bytes, offset, length);
+                notes.inspect(line, bytes, offset, length);
                 taker.take(bytes, offset, length);
                 lastKeyLine = line;
             }
@@ -97,12 +94,28 @@ public final class Keys {
 
         private void takeBlanksUpTo(long last) {
             for (long blank = lastKeyLine + 1; blank <= last; blank++) {
-                firstLines.putIfAbsent("is blank and counts as the empty key", blank);
+                notes.add(blank, "is blank and counts as the empty key");
                 taker.take(new byte[0], 0, 0);
             }
         }
+    }
 
-        private void inspect(byte[] bytes, int offset, int length) {
+    /** Collects notes on keys that are valid, but more often a slip: the first of each kind. */
+    public static final class Notes {
+        private final Map<String, Long> firstLines = new LinkedHashMap<>();
+
+        public List<String> list() {
+            return firstLines.entrySet().stream()
+                    .map(first -> "note: line " + first.getValue() + " " + first.getKey())
+                    .toList();
+        }
+
+        public void add(long line, String note) {
+            firstLines.putIfAbsent(note, line);
+        }
+
+        /** Inspects a key that is not empty. */
+        public void inspect(long line, byte[] bytes, int offset, int length) {
             boolean ascii = true;
             for (int i = offset; i < offset + length; i++) {
                 if (bytes[i] == 0) {

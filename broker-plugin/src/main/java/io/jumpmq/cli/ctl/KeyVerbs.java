@@ -14,7 +14,10 @@ import java.util.List;
 /** The verbs of {@code jumpmq queues} for stuck keys and dead letters. */
 final class KeyVerbs {
     static final List<Entry> ALL = List.of(
-            new Entry("stuck <queue>", KeyVerbs::stuck, "Lists the keys that make no progress, the oldest first."),
+            new Entry(
+                    "stuck [<queue>]",
+                    KeyVerbs::stuck,
+                    "Lists the keys that make no progress, the oldest first. Without a queue, lists the queues that have such keys."),
             new Entry(
                     "peek <queue> [<position>] [--key <key>]",
                     KeyVerbs::peek,
@@ -46,6 +49,10 @@ final class KeyVerbs {
     }
 
     private static void stuck(QueuesCommand command, List<String> arguments) {
+        if (arguments.isEmpty()) {
+            stuckQueues(command);
+            return;
+        }
         JsonNode stuck = command.client().get(path(command, arguments, "stuck"));
         if (command.asJson()) {
             command.print(stuck, "");
@@ -61,6 +68,18 @@ final class KeyVerbs {
             columns.add("note");
         }
         command.print(Rows.of(columns, rows));
+    }
+
+    private static void stuckQueues(QueuesCommand command) {
+        List<JsonNode> queues = command.client()
+                .get(ManagementClient.path("queues", command.vhost)
+                        + "?columns=name,state,stuck_keys,stuck_milliseconds")
+                .valueStream()
+                .filter(queue -> queue.path("stuck_keys").asInt() > 0
+                        || queue.path("state").asText().equals("down"))
+                .toList();
+        command.banner(command.line("Queues that have stuck keys or are down: %,d", queues.size()));
+        command.print(Rows.of(List.of("name", "state", "stuck_keys", "stuck_milliseconds"), queues));
     }
 
     /** A binary key is shown as the other verbs take it. */

@@ -3,6 +3,7 @@ package io.jumpmq.cli.ctl;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.OutputOptions.Style;
 import io.jumpmq.cli.ring.ElasticCommands;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Option;
         description = {
             "Manages the replicas of quorum queues, the members of elastic queues, stuck keys and dead letters.",
             "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/replication.md and docs/stuck-keys.md.",
-            "The commands for elastic queues have their own options, and the exit codes of 'jumpmq'; see docs/elastic-queues.md."
+            "The commands for elastic queues take the same format options, but have the exit codes of 'jumpmq'; see docs/elastic-queues.md."
         })
 public final class QueuesCommand extends VerbCommand {
     private static final Map<String, Entry> VERBS =
@@ -110,7 +111,17 @@ public final class QueuesCommand extends VerbCommand {
 
     /** The command on this console, with its subcommands for elastic queues. */
     public static CommandLine commandLine(Console console) {
-        return ElasticCommands.addTo(new CommandLine(new QueuesCommand(console)), console);
+        return ElasticCommands.addTo(
+                new CommandLine(new QueuesCommand(console)),
+                console,
+                (columns, documents, style, headers) ->
+                        Rows.of(columns, documents).in(style, headers));
+    }
+
+    /** Scripts read the tabs. */
+    @Override
+    Style defaultStyle() {
+        return Console.printsToTerminal() ? Style.text : Style.table;
     }
 
     @Override

@@ -4,11 +4,15 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.jumpmq.cli.common.OutputOptions.Style;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** What a listing prints: columns and rows, in the forms that rabbitmqctl knows. */
 record Rows(List<String> columns, List<List<JsonNode>> rows) {
@@ -25,6 +29,26 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         documents.forEach(
                 document -> rows.add(columns.stream().map(document::path).toList()));
         return new Rows(columns, rows);
+    }
+
+    String in(Style style, boolean headers) {
+        return switch (style) {
+            case text -> aligned(headers);
+            case table -> tabbed(headers);
+            case json -> json();
+            case csv -> csv(headers);
+            case pretty_table -> framed();
+        };
+    }
+
+    private String aligned(boolean headers) {
+        int[] widths = widths();
+        Stream<List<String>> titles = headers && !rows.isEmpty() ? Stream.of(columns) : Stream.empty();
+        return Stream.concat(
+                        titles,
+                        rows.stream().map(row -> row.stream().map(Rows::cell).toList()))
+                .map(cells -> padded(widths, cells, "  ").stripTrailing() + "\n")
+                .collect(Collectors.joining());
     }
 
     /** Tab-separated, as it is meant for scripts. */
@@ -81,8 +105,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         return documents.isEmpty() ? "[]\n" : "[\n" + String.join("\n,", documents) + "\n]\n";
     }
 
-    /** In a frame, for people. */
-    String framed() {
+    private int[] widths() {
         int[] widths = new int[columns.size()];
         for (int i = 0; i < widths.length; i++) {
             int column = i;
@@ -93,6 +116,12 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
                             .max()
                             .orElse(0));
         }
+        return widths;
+    }
+
+    /** In a frame, for people. */
+    String framed() {
+        int[] widths = widths();
         StringBuilder text = new StringBuilder(rule(widths, "┌", "┬", "┐")).append(line(widths, columns));
         for (List<JsonNode> row : rows) {
             text.append(rule(widths, "├", "┼", "┤"))
@@ -110,14 +139,14 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
     }
 
     private static String line(int[] widths, List<String> fields) {
-        StringBuilder text = new StringBuilder("│");
-        for (int i = 0; i < widths.length; i++) {
-            text.append(' ')
-                    .append(fields.get(i))
-                    .append(" ".repeat(widths[i] - fields.get(i).length()))
-                    .append(" │");
-        }
-        return text.append('\n').toString();
+        return "│ " + padded(widths, fields, " │ ") + " │\n";
+    }
+
+    private static String padded(int[] widths, List<String> fields, String separator) {
+        return IntStream.range(0, widths.length)
+                .mapToObj(i ->
+                        fields.get(i) + " ".repeat(widths[i] - fields.get(i).length()))
+                .collect(Collectors.joining(separator));
     }
 
     /** A value as rabbitmqctl prints it: a table as {@code [{"key",value}]}, a list of names as {@code [a, b]}. */

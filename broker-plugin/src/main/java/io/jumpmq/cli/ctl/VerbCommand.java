@@ -2,6 +2,9 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.OutputOptions;
+import io.jumpmq.cli.common.OutputOptions.Style;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
@@ -64,24 +67,10 @@ public abstract class VerbCommand implements Callable<Integer> {
             description = "The virtual host. Default: /.")
     String vhost = "/";
 
-    @Option(
-            names = "--formatter",
-            paramLabel = "FORMAT",
-            description = "Output format: table (default), json, csv or pretty_table.")
-    private String formatter = "table";
+    @Mixin
+    private final OutputOptions output = new OutputOptions();
 
-    @Option(
-            names = {"-q", "--quiet"},
-            description = "Omit banners.")
-    private boolean quiet;
-
-    @Option(
-            names = {"-s", "--silent"},
-            description = "Omit banners and header rows.")
-    private boolean silent;
-
-    @Option(names = "--no-table-headers", description = "Omit header rows.")
-    private boolean noTableHeaders;
+    private Style style = Style.table;
 
     @Option(
             names = {"-t", "--timeout"},
@@ -155,7 +144,7 @@ public abstract class VerbCommand implements Callable<Integer> {
                 return verb == null ? CtlException.USAGE : 0;
             }
             Task task = task(verb, Objects.requireNonNullElse(argumentsParameter.getValue(), List.of()));
-            requireFormatter();
+            style = chosenStyle();
             if (NEEDS_NO_USER.matcher(verb).matches()) {
                 connect.preferLocalLogin();
             }
@@ -237,9 +226,16 @@ public abstract class VerbCommand implements Callable<Integer> {
         console.err().println(text);
     }
 
-    private void requireFormatter() {
-        if (!List.of("table", "json", "csv", "pretty_table", "erlang", "string").contains(formatter)) {
-            throw CtlException.usage("--formatter must be table, json, csv or pretty_table, not '" + formatter + "'");
+    /** The style without a format option. */
+    Style defaultStyle() {
+        return Style.table;
+    }
+
+    private Style chosenStyle() {
+        try {
+            return output.style(defaultStyle());
+        } catch (UsageException e) {
+            throw CtlException.usage(String.valueOf(e.getMessage()));
         }
     }
 
@@ -288,32 +284,25 @@ public abstract class VerbCommand implements Callable<Integer> {
     }
 
     boolean asJson() {
-        return formatter.equals("json");
+        return style == Style.json;
     }
 
     /** What is said before a verb does its work: to people, not to programs. */
     void banner(String text) {
-        if (!quiet && !silent && !formatter.equals("json") && !formatter.equals("csv")) {
+        if (output.hasBanners() && style != Style.json && style != Style.csv) {
             console.print(text + "\n");
         }
     }
 
     /** What a verb tells people when it is done. */
     void say(String text) {
-        if (!silent) {
+        if (!output.isSilent()) {
             console.print(text + "\n");
         }
     }
 
     void print(Rows rows) {
-        boolean headers = !silent && !noTableHeaders;
-        console.print(
-                switch (formatter) {
-                    case "json" -> rows.json();
-                    case "csv" -> rows.csv(headers);
-                    case "pretty_table" -> rows.framed();
-                    default -> rows.tabbed(headers);
-                });
+        console.print(rows.in(style, output.hasHeaders()));
     }
 
     /** A document as it is, or a text for people. */

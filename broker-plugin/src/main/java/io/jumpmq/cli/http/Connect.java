@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -32,27 +33,42 @@ public final class Connect {
             description = "The URL of the HTTP API. Default: JUMPMQ_URI, else http://localhost:15672.")
     private @Nullable String uri;
 
-    @Option(
-            names = "--username",
-            paramLabel = "NAME",
-            description = "The user to log in as. Default: JUMPMQ_USERNAME, else guest.")
-    private @Nullable String username;
-
-    @Option(
-            names = "--password-file",
-            paramLabel = "FILE",
-            description =
-                    "A file that contains the password. Default: JUMPMQ_PASSWORD, else the one in ~/.jumpmqrc, else guest.")
-    private @Nullable Path passwordFile;
-
-    @Option(
-            names = "--cacert",
-            paramLabel = "FILE",
-            description =
-                    "A PEM file with the CA certificates to trust for HTTPS. Default: JUMPMQ_CACERT, else Java's trust store.")
-    private @Nullable Path authorities;
+    @Mixin
+    private final Credentials credentials;
 
     private boolean prefersLocalLogin;
+
+    /** The options without {@code --uri}, for a command that gives that option a second meaning. */
+    public static final class Credentials {
+        @Option(
+                names = "--username",
+                paramLabel = "NAME",
+                description = "The user to log in as. Default: JUMPMQ_USERNAME, else guest.")
+        private @Nullable String username;
+
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description =
+                        "A file that contains the password. Default: JUMPMQ_PASSWORD, else the one in ~/.jumpmqrc, else guest.")
+        private @Nullable Path passwordFile;
+
+        @Option(
+                names = "--cacert",
+                paramLabel = "FILE",
+                description =
+                        "A PEM file with the CA certificates to trust for HTTPS. Default: JUMPMQ_CACERT, else Java's trust store.")
+        private @Nullable Path authorities;
+    }
+
+    public Connect() {
+        this(null, new Credentials());
+    }
+
+    public Connect(@Nullable String uri, Credentials credentials) {
+        this.uri = uri;
+        this.credentials = credentials;
+    }
 
     /** Uses the node's {@link LocalLogin} if there is one, unless an option or the URI has credentials. */
     public void preferLocalLogin() {
@@ -77,21 +93,24 @@ public final class Connect {
                 ? new String[0]
                 : where.getRawUserInfo().split(":", 2);
         String name = first(
-                username,
+                credentials.username,
                 user.length > 0 ? URLDecoder.decode(user[0], UTF_8) : null,
                 environment.get("JUMPMQ_USERNAME"),
                 first(file.get("username"), null, null, GUEST));
         String password = first(
-                passwordFile == null ? null : password(passwordFile),
+                credentials.passwordFile == null ? null : password(credentials.passwordFile),
                 user.length > 1 ? URLDecoder.decode(user[1], UTF_8) : null,
                 environment.get("JUMPMQ_PASSWORD"),
                 first(file.get("password"), null, null, GUEST));
         String trusted = first(
-                authorities == null ? null : authorities.toString(),
+                credentials.authorities == null ? null : credentials.authorities.toString(),
                 environment.get("JUMPMQ_CACERT"),
                 file.get("cacert"),
                 "");
-        boolean isLocal = prefersLocalLogin && username == null && passwordFile == null && user.length == 0;
+        boolean isLocal = prefersLocalLogin
+                && credentials.username == null
+                && credentials.passwordFile == null
+                && user.length == 0;
         boolean isNamed = uri != null || environment.containsKey("JUMPMQ_URI") || file.containsKey("uri");
         return new ManagementClient(
                 withoutUser(where),

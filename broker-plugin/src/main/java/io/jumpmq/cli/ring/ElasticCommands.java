@@ -3,15 +3,18 @@ package io.jumpmq.cli.ring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
-import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.Keys;
+import io.jumpmq.cli.common.OutputOptions;
+import io.jumpmq.cli.common.OutputOptions.Style;
 import io.jumpmq.cli.common.UsageException;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -19,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -33,12 +37,17 @@ import picocli.CommandLine.Spec;
 public final class ElasticCommands {
     private ElasticCommands() {}
 
+    /** Formats documents as the other verbs of {@code jumpmq queues} do, with a column for each of these fields. */
+    public interface Tables {
+        String format(List<String> columns, Iterable<JsonNode> documents, Style style, boolean headers);
+    }
+
     /** Adds them to {@code jumpmq queues}. */
-    public static CommandLine addTo(CommandLine queues, Console console) {
-        return queues.addSubcommand(new Members(console))
-                .addSubcommand(new Locate(console))
-                .addSubcommand(new Preview(console))
-                .addSubcommand(new SetWeights(console));
+    public static CommandLine addTo(CommandLine queues, Console console, Tables tables) {
+        return queues.addSubcommand(new Members(console, tables))
+                .addSubcommand(new Locate(console, tables))
+                .addSubcommand(new Preview(console, tables))
+                .addSubcommand(new SetWeights(console, tables));
     }
 
     /** A command about one elastic queue. */
@@ -55,8 +64,32 @@ public final class ElasticCommands {
         @Mixin
         private final BrokerOptions broker = new BrokerOptions();
 
-        OfQueue(Console console) {
+        @Mixin
+        private final OutputOptions output = new OutputOptions();
+
+        private final Tables tables;
+
+        OfQueue(Console console, Tables tables) {
             this.console = console;
+            this.tables = tables;
+        }
+
+        Style style(Style byDefault) {
+            return output.style(byDefault);
+        }
+
+        void printRows(List<String> columns, Iterable<JsonNode> documents, Style style) {
+            console.print(tables.format(columns, documents, style, output.hasHeaders()));
+        }
+
+        /** Prints a whole document, as JSON or as a report, or else the rows of its members. */
+        void print(JsonNode document, Supplier<String> report, List<String> columns) {
+            Style style = style(Style.text);
+            switch (style) {
+                case json -> console.print(Json.pretty(document));
+                case text -> console.print(report.get());
+                default -> printRows(columns, document.path("members"), style);
+            }
         }
 
         abstract int run(LiveElasticQueue queue) throws IOException;
@@ -81,17 +114,26 @@ public final class ElasticCommands {
                 "Also lists the buckets that wait for a hand-over, and those with the longest lines."
             })
     private static final class Members extends OfQueue {
-        @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
-        private Format format = Format.text;
-
-        Members(Console console) {
-            super(console);
+        Members(Console console, Tables tables) {
+            super(console, tables);
         }
 
         @Override
         int run(LiveElasticQueue queue) {
             JsonNode members = queue.members();
-            console.print(format == Format.json ? Json.pretty(members) : ElasticReport.members(members));
+            print(
+                    members,
+                    () -> ElasticReport.members(members) + ElasticReport.stuckKeys(queue.stuckKeys()),
+                    List.of(
+                            "id",
+                            "state",
+                            "weight",
+                            "messages_ready",
+                            "messages_unacknowledged",
+                            "oldest_milliseconds",
+                            "load",
+                            "target_load",
+                            "share"));
             return ExitCodes.OK;
         }
     }
@@ -100,7 +142,7 @@ public final class ElasticCommands {
             name = "locate",
             description = {
                 "Prints the bucket, owner, holder and backlog of each key in an elastic queue.",
-                "Each line is key<TAB>bucket<TAB>owner<TAB>holder<TAB>ready messages of the bucket. A missing owner or holder is empty.",
+                "Without --format, each line is key<TAB>bucket<TAB>owner<TAB>holder<TAB>ready messages of the bucket. A missing owner or holder is empty.",
                 "Keys are the arguments, in UTF-8. Without any, each line of standard input is a key."
             })
     private static final class Locate extends OfQueue {
@@ -110,16 +152,22 @@ public final class ElasticCommands {
         @Parameters(index = "1..*", paramLabel = "KEY", description = "The keys.")
         private List<String> keys = List.of();
 
-        Locate(Console console) {
-            super(console);
+        Locate(Console console, Tables tables) {
+            super(console, tables);
         }
 
         @Override
         int run(LiveElasticQueue queue) throws IOException {
+            Style style = style(Style.table);
+            List<JsonNode> rows = new ArrayList<>();
             Keys.Taker printer = (bytes, offset, length) -> {
                 byte[] key = Arrays.copyOfRange(bytes, offset, offset + length);
                 String shown = hex ? HexFormat.of().formatHex(key) : new String(key, UTF_8);
-                console.print(ElasticReport.location(shown, queue.locate(key)));
+                if (style == Style.table) {
+                    console.print(ElasticReport.location(shown, queue.locate(key)));
+                } else {
+                    rows.add(queue.locate(key).<ObjectNode>deepCopy().put("key", shown));
+                }
             };
             Keys.Taker taker = hex ? Keys.decodingHex(printer) : printer;
             if (keys.isEmpty()) {
@@ -127,6 +175,7 @@ public final class ElasticCommands {
             } else {
                 Keys.of(keys, taker);
             }
+            printRows(List.of("key", "bucket", "owner", "holder", "messages_ready"), rows, style);
             return ExitCodes.OK;
         }
     }
@@ -139,11 +188,8 @@ public final class ElasticCommands {
                 description = "A member that returns to its consumer's own weight. May be repeated.")
         private List<String> unset = List.of();
 
-        @Option(names = "--format", paramLabel = "FORMAT", description = "Output format: text (default) or json.")
-        Format format = Format.text;
-
-        OfWeights(Console console) {
-            super(console);
+        OfWeights(Console console, Tables tables) {
+            super(console, tables);
         }
 
         /** The weights by member; null removes one. */
@@ -166,7 +212,10 @@ public final class ElasticCommands {
         }
 
         void print(JsonNode preview) {
-            console.print(format == Format.json ? Json.pretty(preview) : ElasticReport.preview(preview));
+            print(
+                    preview,
+                    () -> ElasticReport.preview(preview),
+                    List.of("id", "weight_before", "weight_after", "share_before", "share_after"));
         }
     }
 
@@ -184,8 +233,8 @@ public final class ElasticCommands {
         @Option(names = "--set", paramLabel = "ID=WEIGHT", description = "A member's new weight. May be repeated.")
         private List<String> pairs = List.of();
 
-        Preview(Console console) {
-            super(console);
+        Preview(Console console, Tables tables) {
+            super(console, tables);
         }
 
         @Override
@@ -218,8 +267,8 @@ public final class ElasticCommands {
         @Mixin
         private final MoveConsent consent = new MoveConsent();
 
-        SetWeights(Console console) {
-            super(console);
+        SetWeights(Console console, Tables tables) {
+            super(console, tables);
         }
 
         @Override
@@ -236,7 +285,7 @@ public final class ElasticCommands {
                 return ExitCodes.NO;
             }
             queue.set(weights);
-            if (format == Format.text) {
+            if (style(Style.text) == Style.text) {
                 console.print("Done.\n");
             }
             return ExitCodes.OK;

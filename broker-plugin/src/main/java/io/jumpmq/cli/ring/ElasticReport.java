@@ -70,6 +70,12 @@ final class ElasticReport {
         return text.toString();
     }
 
+    static String stuckKeys(int count) {
+        return count == 0
+                ? ""
+                : String.format(Locale.ROOT, "\nStuck keys: %,d; 'jumpmq queues stuck QUEUE' lists them.\n", count);
+    }
+
     private static boolean isFree(JsonNode document) {
         return document.path("balance").asText().equals("free");
     }

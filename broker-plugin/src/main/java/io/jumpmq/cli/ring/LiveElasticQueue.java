@@ -10,15 +10,21 @@ import org.jspecify.annotations.Nullable;
 /** An elastic queue of a running broker. In weights, null removes an operator's weight. */
 final class LiveElasticQueue {
     private final ManagementClient client;
+    private final String queuePath;
     private final String path;
 
     LiveElasticQueue(ManagementClient client, String vhost, String queue) {
         this.client = client;
-        this.path = ManagementClient.path("queues", vhost, queue, "members");
+        this.queuePath = ManagementClient.path("queues", vhost, queue);
+        this.path = queuePath + "/members";
     }
 
     JsonNode members() {
         return client.get(path);
+    }
+
+    int stuckKeys() {
+        return client.get(queuePath + "?columns=stuck_keys").path("stuck_keys").asInt();
     }
 
     JsonNode locate(byte[] key) {

@@ -129,7 +129,7 @@ final class RingHealth {
 
     /** A line if the messages do not follow the weights; otherwise empty. */
     String loadWarning() {
-        return RingReport.unevenLoad(ring)
+        return RingReport.unevenLoad(ring.path("load"))
                 .map(text -> "WARNING: " + text + ".\n")
                 .orElse("");
     }

@@ -106,7 +106,9 @@ public final class RingReport {
         }
         text.append("verdict       ")
                 .append(uniformity.path("verdict").asText())
-                .append(unevenLoad(uniformity).map(load -> "; WARNING: " + load).orElse(""))
+                .append(unevenLoad(uniformity.path("load"))
+                        .map(load -> "; WARNING: " + load)
+                        .orElse(""))
                 .append('\n');
         for (JsonNode hot : uniformity.path("hot_keys")) {
             text.append(String.format(
@@ -119,9 +121,8 @@ public final class RingReport {
         return text.toString();
     }
 
-    /** Names the busiest destination of a report whose {@code load} is uneven. */
-    public static Optional<String> unevenLoad(JsonNode report) {
-        JsonNode load = report.path("load");
+    /** Names the busiest destination if the {@code load} of a report is uneven. */
+    public static Optional<String> unevenLoad(JsonNode load) {
         return load.path("verdict").asText().equals("uneven")
                 ? Optional.of(String.format(
                         Locale.ROOT,
@@ -439,7 +440,7 @@ public final class RingReport {
         return printable(RingFile.shown(destination));
     }
 
-    /** A key, or a name in a chart. A long one loses its middle, because similar ones usually differ at an end. */
+    /** A key. A long one loses its middle, because similar ones usually differ at an end. */
     public static String label(String text) {
         int[] all = cell(text).codePoints().toArray();
         int end = LONGEST_LABEL / 2;

@@ -11,8 +11,12 @@ import io.jumpmq.cli.common.AmqpEndpoint;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.Shell;
 import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.cli.http.Connect;
+import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.ring.LiveRing;
 import io.jumpmq.cli.ring.RingArguments;
 import io.jumpmq.ring.Ring;
+import io.jumpmq.ring.RingState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,6 +28,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -38,13 +43,14 @@ final class LiveUniformity {
             names = "--uri",
             paramLabel = "URI",
             description = "The AMQP URI of a JumpMQ or RabbitMQ broker. Default: JUMPMQ_AMQP_URI, else "
-                    + AmqpEndpoint.DEFAULT_URI + ".")
+                    + AmqpEndpoint.DEFAULT_URI + ". With --keys, the URL of the HTTP API, as for 'jumpmq ring'.")
     private @Nullable String uri;
 
     @Option(
             names = "--exchange",
             paramLabel = "NAME",
-            description = "Test an x-consistent-hash exchange of a running broker, rather than keys from a file.")
+            description =
+                    "An x-consistent-hash exchange of a running broker. With --keys, only reads its ring, and publishes nothing.")
     private @Nullable String exchange;
 
     @Option(
@@ -71,6 +77,29 @@ final class LiveUniformity {
     @Option(names = "--seed", paramLabel = "N", description = "The seed of the random keys. Default: 1.")
     private long seed = 1;
 
+    @Option(
+            names = {"-p", "--vhost"},
+            paramLabel = "VHOST",
+            description = "The virtual host. Default: /.")
+    private String vhost = "/";
+
+    @Mixin
+    private final Connect.Credentials credentials = new Connect.Credentials();
+
+    /** The exchange's ring, to test a key file against. */
+    RingState<String> ring() {
+        if (load != null || analyze || reset || !queues.isEmpty()) {
+            throw new UsageException("--keys cannot be combined with --load, --analyze, --reset or --queues");
+        }
+        ManagementClient client;
+        try {
+            client = new Connect(uri, credentials).client();
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+        return new LiveRing(client, vhost, RingArguments.given(exchange)).state();
+    }
+
     boolean isWanted() {
         return exchange != null;
     }
@@ -78,7 +107,7 @@ final class LiveUniformity {
     /** Carries out what is wanted; null: there is nothing to tell. */
     @Nullable Uniformity run(Console console, double alpha) {
         if (load == null && !analyze && !reset) {
-            throw new UsageException("--exchange requires --load N, --analyze or --reset");
+            throw new UsageException("--exchange requires --keys FILE, --load N, --analyze or --reset");
         }
         Map<String, Integer> weights = weights();
         AmqpEndpoint broker = new AmqpEndpoint(uri());

@@ -1,11 +1,15 @@
 package io.jumpmq.cli.uniformity;
 
+import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.ring.RingReport;
+import io.jumpmq.management.api.RingLoad;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param test null if repeated keys were counted on purpose, which invalidates a chi-squared test
  * @param hotKeys the hottest first
  * @param maxLoad the multiple of its share that a destination may get; null for no limit
+ * @param load how the messages spread; null unless the input shows how often each key occurs
  */
 record Outcome(
         Uniformity.Unit unit,
         List<Uniformity.Destination> destinations,
         @Nullable Uniformity test,
         List<HotKey> hotKeys,
-        @Nullable Double maxLoad) {
+        @Nullable Double maxLoad,
+        @Nullable RingLoad load) {
 
     /** A key with at least this share of the messages. */
     record HotKey(String key, double share, String destination) {}
@@ -29,7 +35,7 @@ record Outcome(
     record Check(String name, boolean passed, String verdict) {}
 
     static Outcome of(Uniformity test, @Nullable Double maxLoad) {
-        return new Outcome(test.unit(), test.destinations(), test, List.of(), maxLoad);
+        return new Outcome(test.unit(), test.destinations(), test, List.of(), maxLoad, null);
     }
 
     long total() {
@@ -47,6 +53,21 @@ record Outcome(
 
     boolean passed() {
         return checks().stream().allMatch(Check::passed);
+    }
+
+    /** Describes an uneven load, unless a limit judges the messages. */
+    Optional<String> loadWarning() {
+        boolean isJudged = test == null && maxLoad != null;
+        return load == null || isJudged
+                ? Optional.empty()
+                : RingReport.unevenLoad(Json.MAPPER.valueToTree(loadDocument()))
+                        .map(text -> text + " (--by-message with --max-load makes that a failure)");
+    }
+
+    @Nullable Map<String, @Nullable Object> loadDocument() {
+        return load == null
+                ? null
+                : load.document(index -> destinations.get(index).name());
     }
 
     /** At least one. */

@@ -10,6 +10,7 @@ import io.jumpmq.cli.common.Keys;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.ring.RingArguments;
 import io.jumpmq.cli.ring.RingFile;
+import io.jumpmq.management.api.RingLoad;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -28,7 +29,9 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code jumpmq uniformity}: would these keys spread evenly? */
 @Command(
@@ -36,13 +39,29 @@ import picocli.CommandLine.Option;
         description = {
             "Tests whether keys spread over destinations in proportion to their weights.",
             "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
-            "The keys come from a file, or, with --exchange, from messages in the queues of a running broker.",
+            "The keys come from a file, or, with --exchange alone, from messages in the queues of a running broker.",
             "Exits with 0 if the checks pass, 1 if the distribution is not uniform or exceeds --max-load, 2 for invalid"
                     + " input or too few keys, and 3 if the broker is unreachable or refuses a request, for example"
-                    + " because a queue's node is down."
+                    + " because a queue's node is unreachable."
         },
         mixinStandardHelpOptions = true)
 public final class UniformityCommand implements Callable<Integer> {
+    private static final List<String> NEED_KEYS = List.of(
+            "--weights",
+            "--buckets",
+            "--file",
+            "--algorithm",
+            "--by-message",
+            "--column",
+            "--count-column",
+            "--delimiter",
+            "--header",
+            "--plain",
+            "--vhost",
+            "--username",
+            "--password-file",
+            "--cacert");
+
     private static final String STANDARD_INPUT = "-";
     private static final double DEFAULT_ALPHA = 0.001;
     private static final int MAX_DESTINATIONS = 1_000_000;
@@ -56,7 +75,7 @@ public final class UniformityCommand implements Callable<Integer> {
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description = "A file with one key per line, or - for standard input.")
+            description = "A file with one key per line, a table of keys and counts, or - for standard input.")
     private @Nullable String keys;
 
     @Option(
@@ -65,7 +84,11 @@ public final class UniformityCommand implements Callable<Integer> {
             description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
 
-    @Option(names = "--weights", paramLabel = "W,W…", split = ",", description = "The destinations' weights.")
+    @Option(
+            names = "--weights",
+            paramLabel = "W,W…",
+            split = ",",
+            description = "The weights of a new ring. An existing ring with these weights may place keys differently.")
     private @Nullable List<String> weights;
 
     @Option(names = "--buckets", paramLabel = "N", description = "Use N destinations of weight 1.")
@@ -79,7 +102,8 @@ public final class UniformityCommand implements Callable<Integer> {
 
     @Option(
             names = "--by-message",
-            description = "Count each line of --keys as a message, and list the hot keys. Skips the chi-squared test.")
+            description =
+                    "Count the messages of --keys, one for each line or as its counts say, and list the hot keys. Skips the chi-squared test.")
     private boolean byMessage;
 
     @Option(
@@ -105,6 +129,12 @@ public final class UniformityCommand implements Callable<Integer> {
     private @Nullable Path svg;
 
     @Mixin
+    private final TableOptions table = new TableOptions();
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Mixin
     private final LiveUniformity live = new LiveUniformity();
 
     public UniformityCommand(Console console) {
@@ -121,10 +151,13 @@ public final class UniformityCommand implements Callable<Integer> {
         }
         requireFolder(junit);
         requireFolder(svg);
-        if (live.isWanted()) {
-            if (keys != null || weights != null || buckets != null || file != null || algorithm != null || byMessage) {
-                throw new UsageException(
-                        "--exchange tests a running broker and cannot be combined with the options for a key file");
+        if (live.isWanted() && keys == null) {
+            for (String option : NEED_KEYS) {
+                if (RingArguments.given(spec).commandLine().getParseResult().hasMatchedOption(option)) {
+                    throw new UsageException(
+                            "--exchange without --keys tests a running broker over AMQP, and cannot be combined with "
+                                    + option);
+                }
             }
             Uniformity result = live.run(console, alpha);
             return result == null ? ExitCodes.OK : report(Outcome.of(result, maxLoad));
@@ -160,14 +193,16 @@ public final class UniformityCommand implements Callable<Integer> {
 
     private Target target() {
         int given = (weights == null ? 0 : 1) + (buckets == null ? 0 : 1) + (file == null ? 0 : 1);
-        if (given != 1) {
-            throw new UsageException("exactly one of --weights, --buckets and --file is required");
+        if (given + (live.isWanted() ? 1 : 0) != 1) {
+            throw new UsageException(
+                    "exactly one of --weights, --buckets and --file is required, or --exchange for a live ring");
         }
-        if (file != null) {
+        if (file != null || live.isWanted()) {
             if (algorithm != null) {
-                throw new UsageException("--algorithm cannot be combined with --file, which names its own algorithm");
+                throw new UsageException(
+                        "--algorithm cannot be combined with --file or --exchange, which name their own algorithm");
             }
-            return ofRing(RingFile.read(file));
+            return ofRing(file == null ? live.ring() : RingFile.read(file));
         }
         HashAlgorithm by = RingArguments.algorithm(algorithm);
         int[] wanted = weights == null ? ones(RingArguments.given(buckets)) : parsed(weights);
@@ -227,27 +262,39 @@ public final class UniformityCommand implements Callable<Integer> {
 
     private Outcome countKeys(Target target) {
         long[] counts = new long[target.names.size()];
+        long[] messages = new long[target.names.size()];
         DistinctKeys distinct = new DistinctKeys();
-        long all = forEachKey((bytes, offset, length) -> {
-            if (distinct.add(bytes, offset, length)) {
-                counts[target.ownerOf(target.algorithm.hash(bytes, offset, length))]++;
-            }
+        forEachKey((bytes, offset, length, count) -> {
+            int owner = target.ownerOf(target.algorithm.hash(bytes, offset, length));
+            messages[owner] += count;
+            counts[owner] += distinct.add(bytes, offset, length) ? 1 : 0;
         });
-        long repeated = all - distinct.size();
+        long repeated = Arrays.stream(messages).sum() - distinct.size();
         if (maxLoad != null && repeated > 0) {
             console.complain("note: --max-load counts each key once; add --by-message to count its repeats");
         }
-        return Outcome.of(Uniformity.of(target.names, counts, target.weights, repeated, alpha), maxLoad);
+        Uniformity test = Uniformity.of(target.names, counts, target.weights, repeated, alpha);
+        return new Outcome(
+                test.unit(),
+                test.destinations(),
+                test,
+                List.of(),
+                maxLoad,
+                repeated == 0 ? null : RingLoad.of(messages, target.weights));
     }
 
     private Outcome countMessages(Target target) {
         long[] counts = new long[target.names.size()];
-        HotKeys frequent = new HotKeys(Integer.MAX_VALUE);
-        forEachKey((bytes, offset, length) -> {
+        HotKeys frequent = new HotKeys(Long.MAX_VALUE);
+        forEachKey((bytes, offset, length, count) -> {
             long hash = target.algorithm.hash(bytes, offset, length);
-            counts[target.ownerOf(hash)]++;
-            frequent.see(Arrays.copyOfRange(bytes, offset, offset + length), hash);
+            counts[target.ownerOf(hash)] += count;
+            frequent.see(Arrays.copyOfRange(bytes, offset, offset + length), hash, count);
         });
+        if (weights != null || buckets != null) {
+            console.complain(
+                    "note: this tests a new ring; an existing one may place the busy keys differently, so test it with --exchange or --file");
+        }
         List<Outcome.HotKey> hotKeys = frequent.atLeast(HOT_SHARE).stream()
                 .limit(MAX_HOT_KEYS)
                 .map(hot -> new Outcome.HotKey(
@@ -260,40 +307,47 @@ public final class UniformityCommand implements Callable<Integer> {
                 Uniformity.Destination.of(target.names, counts, target.weights),
                 null,
                 hotKeys,
-                maxLoad);
+                maxLoad,
+                RingLoad.of(counts, target.weights));
     }
 
-    /** Returns how many keys the input has, including repeats. */
-    private long forEachKey(Keys.Taker taker) {
+    private void forEachKey(KeyFile.Taker taker) {
         long[] all = new long[1];
         Progress progress = new Progress();
-        Keys.Taker counter = (bytes, offset, length) -> {
-            taker.take(bytes, offset, length);
+        KeyFile.Taker counter = (bytes, offset, length, count) -> {
+            taker.take(bytes, offset, length, count);
             if (++all[0] % PROGRESS_EVERY == 0) {
                 progress.report(all[0]);
             }
         };
-        read(hex ? Keys.decodingHex(counter) : counter);
+        read(new KeyFile(
+                lines -> table.layout(lines, byMessage || maxLoad != null, console),
+                hex ? decodingHex(counter) : counter));
         progress.end();
         if (all[0] == 0) {
             throw new UsageException("the input contains no keys");
         }
-        return all[0];
     }
 
-    private void read(Keys.Taker taker) {
+    private static KeyFile.Taker decodingHex(KeyFile.Taker taker) {
+        return (digits, start, size, count) -> Keys.decodingHex(
+                        (bytes, offset, length) -> taker.take(bytes, offset, length, count))
+                .take(digits, start, size);
+    }
+
+    private void read(KeyFile reader) {
         String source = RingArguments.given(keys);
         Path path = Path.of(source);
         try {
             if (source.equals(STANDARD_INPUT)) {
-                Keys.read(console.in(), taker).forEach(console::complain);
+                reader.read(console.in()).forEach(console::complain);
                 return;
             }
             if (Files.isDirectory(path)) {
                 throw new UsageException(source + " is a directory");
             }
             try (InputStream in = Files.newInputStream(path)) {
-                Keys.read(in, taker).forEach(console::complain);
+                reader.read(in).forEach(console::complain);
             }
         } catch (IOException e) {
             throw UsageException.of(path, e);

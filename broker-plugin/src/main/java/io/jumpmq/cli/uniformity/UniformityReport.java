@@ -47,6 +47,7 @@ final class UniformityReport {
                     RingReport.label(hot.key()), 100 * hot.share(), RingReport.padded(hot.destination(), 0)));
         }
         result.checks().forEach(check -> text.append("verdict       " + check.verdict() + "\n"));
+        result.loadWarning().ifPresent(warning -> text.append("WARNING       " + warning + "\n"));
         return text.toString();
     }
 
@@ -82,6 +83,7 @@ final class UniformityReport {
         json.put("busiest", result.busiest().name());
         json.put("max_to_mean", result.busiest().load());
         json.put("max_load", result.maxLoad());
+        json.put("load", result.loadDocument());
         json.put("destinations", result.destinations());
         return Json.pretty(json);
     }
@@ -96,10 +98,15 @@ final class UniformityReport {
             xml.writeAttribute("name", "jumpmq uniformity");
             List<Outcome.Check> checks = result.checks();
             long failures = checks.stream().filter(check -> !check.passed()).count();
-            xml.writeAttribute("tests", Integer.toString(checks.size()));
+            List<String> warnings = result.loadWarning().stream().toList();
+            xml.writeAttribute("tests", Integer.toString(checks.size() + warnings.size()));
+            xml.writeAttribute("skipped", Integer.toString(warnings.size()));
             xml.writeAttribute("failures", Long.toString(failures));
             for (Outcome.Check check : checks) {
                 testCase(xml, check, legalInXml(text(result)));
+            }
+            for (String warning : warnings) {
+                skippedCase(xml, warning);
             }
             xml.writeEndElement();
             xml.writeEndDocument();
@@ -108,6 +115,16 @@ final class UniformityReport {
             throw new IllegalStateException(e);
         }
         return text + "\n";
+    }
+
+    /** JUnit XML has no warnings, but CI servers show a skipped test in another colour than a passed one. */
+    private static void skippedCase(XMLStreamWriter xml, String warning) throws XMLStreamException {
+        xml.writeStartElement("testcase");
+        xml.writeAttribute("classname", "jumpmq.uniformity");
+        xml.writeAttribute("name", "messages spread as the weights say");
+        xml.writeEmptyElement("skipped");
+        xml.writeAttribute("message", legalInXml(warning));
+        xml.writeEndElement();
     }
 
     private static void testCase(XMLStreamWriter xml, Outcome.Check check, String output) throws XMLStreamException {
@@ -129,7 +146,13 @@ final class UniformityReport {
     /** A bar for each destination, a mark where it should end; readable on light and on dark. */
     static String svg(Outcome result) {
         int rowHeight = 22;
-        int left = 180;
+        int left = Math.max(
+                180,
+                16
+                        + 8
+                                * RingReport.nameWidth(result.destinations().stream()
+                                        .map(Uniformity.Destination::name)
+                                        .toList()));
         int bars = 520;
         int top = 64;
         List<Uniformity.Destination> destinations = result.destinations();
@@ -154,7 +177,7 @@ final class UniformityReport {
                     Math.abs(destination.observed() - destination.expected()) / Math.sqrt(destination.expected());
             lines.add(format(
                     "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>",
-                    left - 8, y + 14, escaped(RingReport.label(destination.name()))));
+                    left - 8, y + 14, escaped(RingReport.padded(destination.name(), 0))));
             lines.add(format(
                     "<rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" rx=\"2\"/>",
                     (isUneven && deviation > 4) || result.isOverloaded(destination) ? "off" : "bar",
@@ -187,7 +210,8 @@ final class UniformityReport {
     }
 
     private static String verdict(Outcome result) {
-        return result.checks().stream().map(Outcome.Check::verdict).collect(Collectors.joining("; "));
+        return result.loadWarning().map(unused -> "uneven load; ").orElse("")
+                + result.checks().stream().map(Outcome.Check::verdict).collect(Collectors.joining("; "));
     }
 
     private static String caption(Outcome result) {

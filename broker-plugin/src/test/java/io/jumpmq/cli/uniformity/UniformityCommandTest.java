@@ -123,6 +123,19 @@ class UniformityCommandTest {
         assertThat(destinations.get(1).get("name").textValue()).isEqualTo("q2");
     }
 
+    @Test
+    void theChartShowsWholeNames() throws IOException {
+        String ring = folder.resolve("r.json").toString();
+        Path svg = folder.resolve("u.svg");
+        String first = "orders.".repeat(5) + "1" + ".shard".repeat(5);
+        String second = first.replace("1", "2");
+        CommandLineRun.of("ring", "set", "--file", ring, first + "=1", second + "=1");
+
+        CommandLineRun.withInput(keys(100), "uniformity", "--keys", "-", "--file", ring, "--svg", svg.toString());
+
+        assertThat(Files.readString(svg)).contains(first, second);
+    }
+
     static Stream<List<String>> badUse() {
         return Stream.of(
                 List.of("contains no keys", "--keys", "EMPTY", "--weights", "1,1"),

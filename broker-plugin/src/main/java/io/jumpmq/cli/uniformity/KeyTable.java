@@ -1,0 +1,111 @@
+package io.jumpmq.cli.uniformity;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.cli.common.Keys;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.cli.ring.RingReport;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads the keys and counts of a table, line by line. Each character of a line stands for one byte. */
+final class KeyTable {
+    static final int NO_COLUMN = -1;
+
+    private static final int MAX_ROW_BYTES = 1 << 20;
+    private static final long MAX_MESSAGES = 1_000_000_000_000_000L;
+
+    /** Spreadsheets and pandas write 50.0. In 1.000 and 1,000 the separator could mean two things, so they are refused. */
+    private static final Pattern COUNT = Pattern.compile("\\s*(\\d{1,15})([.,]00?)?\\s*");
+
+    private static final Pattern TOTAL = Pattern.compile("(?i)\\s*((grand )?total|sum)?:?\\s*");
+
+    /** Columns count from 0. */
+    record Layout(TableShape shape, boolean hasHeader, int keyColumn, int countColumn) {}
+
+    private final Layout layout;
+    private final KeyFile.Taker taker;
+    private final Keys.Notes notes = new Keys.Notes();
+    private final StringBuilder row = new StringBuilder();
+    private long line;
+    private long rowLine;
+    private long messages;
+
+    KeyTable(Layout layout, KeyFile.Taker taker) {
+        this.layout = layout;
+        this.taker = taker;
+    }
+
+    static String shown(String bytes) {
+        return new String(bytes.getBytes(ISO_8859_1), UTF_8);
+    }
+
+    void add(String text) {
+        if (++line <= layout.shape.firstLine() + 1 && layout.hasHeader) {
+            return;
+        }
+        boolean continues = !row.isEmpty();
+        rowLine = continues ? rowLine : line;
+        row.append(text);
+        List<String> cells = continues && text.indexOf('"') < 0
+                ? null
+                : layout.shape.delimiter().split(row.toString());
+        if (cells != null) {
+            row.setLength(0);
+            take(cells);
+        } else if (row.append('\n').length() > MAX_ROW_BYTES) {
+            throw invalid("opens a quote that does not end within " + MAX_ROW_BYTES + " bytes");
+        }
+    }
+
+    /** Returns the notes for the user. */
+    List<String> end() {
+        if (!row.isEmpty()) {
+            throw invalid("opens a quote that never ends");
+        }
+        return notes.list();
+    }
+
+    private void take(List<String> cells) {
+        if (TableShape.filled(cells) == 0) {
+            return;
+        } else if (cells.size() != layout.shape.width()) {
+            throw invalid("has " + cells.size() + " columns instead of " + layout.shape.width()
+                    + "; quote the cells that contain a " + layout.shape.delimiter() + ", or remove the line");
+        }
+        String key = cells.get(layout.keyColumn);
+        long count = layout.countColumn == NO_COLUMN ? 1 : count(cells.get(layout.countColumn));
+        if (count > 1 && count == messages && TOTAL.matcher(key).matches()) {
+            notes.add(rowLine, "is the sum of the counts above it, and is skipped");
+            return;
+        }
+        messages += count;
+        if (messages > MAX_MESSAGES) {
+            throw invalid("takes the sum of the counts above " + MAX_MESSAGES);
+        }
+        byte[] bytes = key.getBytes(ISO_8859_1);
+        if (key.isEmpty()) {
+            notes.add(rowLine, "has the empty key");
+        } else {
+            notes.inspect(rowLine, bytes, 0, bytes.length);
+        }
+        if (count > 0) {
+            taker.take(bytes, 0, bytes.length, count);
+        }
+    }
+
+    private long count(String cell) {
+        Matcher matcher = COUNT.matcher(cell);
+        if (!matcher.matches()) {
+            throw invalid("has the count '" + RingReport.label(shown(cell))
+                    + "'; write a whole number without separators, or check --count-column and --header");
+        }
+        return Long.parseLong(matcher.group(1));
+    }
+
+    private UsageException invalid(String problem) {
+        return new UsageException("line " + rowLine + " " + problem + " (--plain reads each whole line as a key)");
+    }
+}

@@ -1,0 +1,128 @@
+package io.jumpmq.cli.uniformity;
+
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * What the first lines of a key file look like when they are read as a table. Each character of a line stands for one byte.
+ *
+ * @param firstLine the index of the first row, after any title
+ * @param rows the complete rows, including any header; at least one
+ */
+record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
+    private static final Pattern KEY_TITLE = Pattern.compile("(?i)((routing|hash|partition)[ _.-]?)?keys?");
+    private static final Pattern COUNT_TITLE =
+            Pattern.compile("(?i)(.*[ _])?count( ?\\(.*\\))?|cnt|n|messages|msgs|frequency|occurrences");
+    private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?\\d[\\d.,' ]*([eE]\\+?\\d+)?\\s*");
+
+    /** By the delimiter that divides most lines alike, or else as one column. */
+    static TableShape of(List<String> lines) {
+        long filled = lines.stream().filter(line -> !line.isBlank()).count();
+        return Stream.of(Delimiter.values())
+                .map(delimiter -> of(lines, delimiter))
+                .filter(shape -> shape.width() > 1 && 2L * shape.rows.size() > filled)
+                .filter(shape -> shape.delimiter != Delimiter.space || shape.mayHaveCounts())
+                .findFirst()
+                .orElseGet(() -> of(lines, Delimiter.comma));
+    }
+
+    static TableShape of(List<String> lines, Delimiter delimiter) {
+        List<List<String>> all = lines.stream()
+                .map(line -> Objects.requireNonNullElse(delimiter.split(line), List.<String>of()))
+                .toList();
+        Map<Integer, Long> widths =
+                all.stream().filter(row -> filled(row) > 0).collect(groupingBy(List::size, TreeMap::new, counting()));
+        int width = widths.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .orElse(1);
+        Predicate<List<String>> isRow = row -> row.size() == width && filled(row) > 0;
+        int first = IntStream.range(0, all.size())
+                .filter(i -> isRow.test(all.get(i))
+                        && filled(all.get(i)) >= Math.min(2, width)
+                        && !lines.get(i).startsWith("#"))
+                .findFirst()
+                .orElse(0);
+        List<List<String>> rows = all.stream().skip(first).filter(isRow).toList();
+        return new TableShape(delimiter, first, rows.isEmpty() ? List.of(List.of("")) : rows);
+    }
+
+    static long filled(List<String> row) {
+        return row.stream().filter(cell -> !cell.isBlank()).count();
+    }
+
+    int width() {
+        return rows.get(0).size();
+    }
+
+    /** The cells of the first row. */
+    List<String> titles() {
+        return rows.get(0).stream().map(cell -> KeyTable.shown(cell).strip()).toList();
+    }
+
+    /** Whether the first row has a usual title, or a text above numbers. */
+    boolean hasHeader() {
+        return !keyColumns().isEmpty()
+                || !countColumns().isEmpty()
+                || columns(column -> isNumeric(column)
+                                && !titles().get(column).isEmpty()
+                                && !NUMBER.matcher(titles().get(column)).matches())
+                        .findAny()
+                        .isPresent();
+    }
+
+    List<Integer> keyColumns() {
+        return titled(KEY_TITLE);
+    }
+
+    List<Integer> countColumns() {
+        return width() == 1 ? List.of() : titled(COUNT_TITLE);
+    }
+
+    /** Without the empty ones that spreadsheets add. */
+    List<Integer> usedColumns() {
+        return columns(column -> width() == 1
+                        || rows.stream().anyMatch(row -> !row.get(column).isBlank()))
+                .boxed()
+                .toList();
+    }
+
+    /** Whether a column has numbers, and another has a different value in each row. */
+    boolean mayHaveCounts() {
+        return columns(this::isNumeric)
+                .anyMatch(counts -> columns(keys -> keys != counts)
+                        .anyMatch(keys -> rows.stream()
+                                        .map(row -> row.get(keys))
+                                        .distinct()
+                                        .count()
+                                == rows.size()));
+    }
+
+    private boolean isNumeric(int column) {
+        return rows.size() > 1
+                && rows.stream()
+                        .skip(1)
+                        .allMatch(row -> NUMBER.matcher(row.get(column)).matches());
+    }
+
+    private List<Integer> titled(Pattern pattern) {
+        List<String> titles = titles();
+        return columns(column -> pattern.matcher(titles.get(column)).matches())
+                .boxed()
+                .toList();
+    }
+
+    private IntStream columns(IntPredicate which) {
+        return IntStream.range(0, width()).filter(which);
+    }
+}
