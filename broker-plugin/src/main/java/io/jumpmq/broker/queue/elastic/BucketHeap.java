@@ -8,13 +8,13 @@ public final class BucketHeap {
     /** In place of a bucket. */
     public static final int NONE = -1;
 
-    private final int[] slots;
+    private final BucketInts slots;
     private int[] buckets = {};
     private long[] positions = {};
     private int size;
 
     /** @param slots one element for each bucket of the queue. Heaps that never hold the same bucket at once may share it */
-    public BucketHeap(int[] slots) {
+    public BucketHeap(BucketInts slots) {
         this.slots = slots;
     }
 
@@ -80,26 +80,30 @@ public final class BucketHeap {
 
     /** Adds a bucket, or gives it another position. */
     public void put(int bucket, long position) {
-        if (!contains(bucket)) {
+        int slot = slotOf(bucket);
+        if (slot == NONE) {
             if (size == buckets.length) {
                 buckets = Arrays.copyOf(buckets, Math.max(8, 2 * size));
                 positions = Arrays.copyOf(positions, buckets.length);
             }
             sift(size++, bucket, position);
-        } else if (positions[slots[bucket]] != position) {
-            sift(slots[bucket], bucket, position);
+        } else if (positions[slot] != position) {
+            sift(slot, bucket, position);
         }
     }
 
     /** Does nothing if the bucket is not here. */
     public void remove(int bucket) {
-        if (contains(bucket) && slots[bucket] < --size) {
-            sift(slots[bucket], buckets[size], positions[size]);
+        int slot = slotOf(bucket);
+        if (slot != NONE && slot < --size) {
+            sift(slot, buckets[size], positions[size]);
         }
     }
 
-    private boolean contains(int bucket) {
-        return slots[bucket] < size && buckets[slots[bucket]] == bucket;
+    /** {@link #NONE} if the bucket is not here. */
+    private int slotOf(int bucket) {
+        int slot = slots.get(bucket);
+        return slot < size && buckets[slot] == bucket ? slot : NONE;
     }
 
     /** Writes a bucket to a free slot, and moves it up or down to its place. */
@@ -117,13 +121,13 @@ public final class BucketHeap {
         }
         buckets[slot] = bucket;
         positions[slot] = position;
-        slots[bucket] = slot;
+        slots.set(bucket, slot);
     }
 
     private int move(int from, int to) {
         buckets[to] = buckets[from];
         positions[to] = positions[from];
-        slots[buckets[to]] = to;
+        slots.set(buckets[to], to);
         return from;
     }
 }

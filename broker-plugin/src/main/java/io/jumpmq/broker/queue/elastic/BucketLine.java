@@ -18,6 +18,9 @@ final class BucketLine {
 
     final BucketDemand demand = new BucketDemand();
 
+    /** Null while no member is present. Only {@link Buckets} sets it. */
+    @Nullable ElasticMember owner;
+
     /** Null unless one of its keys has a line of its own. */
     @Nullable KeyLines keys;
 
@@ -59,8 +62,9 @@ final class BucketLine {
     /** Its owner's heap that it is in, while it is deliverable. */
     @Nullable BucketHeap heap;
 
-    BucketLine(int number) {
+    BucketLine(int number, @Nullable ElasticMember owner) {
         this.number = number;
+        this.owner = owner;
     }
 
     // Ready messages.

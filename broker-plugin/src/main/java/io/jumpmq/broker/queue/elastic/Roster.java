@@ -26,6 +26,9 @@ public final class Roster {
     private static final long NOW = Long.MIN_VALUE;
     private static final long SAVE_INTERVAL_MILLIS = 1_000;
 
+    /** Shared by all queues that have the default number of buckets and have not had a member. */
+    private static final Assignment UNASSIGNED = Assignment.empty(ElasticSettings.DEFAULT.buckets());
+
     private final Consumer<byte[]> tables;
     private final Consumer<QueueEvent> events;
 
@@ -58,7 +61,8 @@ public final class Roster {
         this.settings = settings;
         this.tables = tables;
         this.events = events;
-        this.assignment = Assignment.empty(settings.buckets());
+        this.assignment =
+                settings.buckets() == UNASSIGNED.bucketCount() ? UNASSIGNED : Assignment.empty(settings.buckets());
         this.scale = settings.weightScale();
     }
 

@@ -1,13 +1,12 @@
 package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.ring.Traffic;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Counts an elastic queue's messages by bucket. An arrival ends a round, so an idle queue needs no timer. */
 final class TrafficMeter {
-    private final int[] arrivals;
+    private final BucketInts arrivals;
     private final Consumer<Traffic> rounds;
 
     /** Null until the first round ends, which saves an unused queue the memory. */
@@ -18,25 +17,26 @@ final class TrafficMeter {
 
     /** @param rounds receives the estimate after each round */
     TrafficMeter(int buckets, Consumer<Traffic> rounds) {
-        this.arrivals = new int[buckets];
+        this.arrivals = new BucketInts(buckets);
         this.rounds = rounds;
     }
 
     void count(int bucket, long nowMillis) {
         if (Traffic.isRound(nowMillis - startMillis, messages)) {
             completed = traffic();
-            Arrays.fill(arrivals, 0);
+            arrivals.clear();
             messages = 0;
             rounds.accept(completed);
         }
         if (messages++ == 0) {
             startMillis = nowMillis;
         }
-        arrivals[bucket]++;
+        arrivals.set(bucket, arrivals.get(bucket) + 1);
     }
 
     /** The estimate, including the current round. */
     Traffic traffic() {
-        return (completed == null ? Traffic.none(arrivals.length) : completed).plus(arrivals);
+        int[] counts = arrivals.toArray();
+        return (completed == null ? Traffic.none(counts.length) : completed).plus(counts);
     }
 }

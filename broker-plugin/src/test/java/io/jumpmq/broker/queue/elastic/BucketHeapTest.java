@@ -14,7 +14,7 @@ class BucketHeapTest {
     @Test
     void behavesLikeASortedMap() {
         SplittableRandom random = new SplittableRandom(1);
-        BucketHeap heap = new BucketHeap(new int[BUCKETS]);
+        BucketHeap heap = new BucketHeap(new BucketInts(BUCKETS));
         TreeMap<Long, Integer> model = new TreeMap<>();
         for (int step = 0; step < 3_000; step++) {
             int bucket = random.nextInt(BUCKETS);
