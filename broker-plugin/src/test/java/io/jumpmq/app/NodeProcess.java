@@ -45,6 +45,7 @@ final class NodeProcess {
     private final int amqpPort = Ports.free();
     private final int httpPort = Ports.free();
     private @Nullable Process process;
+    private @Nullable Path launcher;
 
     NodeProcess(String name, Path folder) {
         this(name, folder, "127.0.0.1");
@@ -59,6 +60,22 @@ final class NodeProcess {
                 Stream.concat(Stream.of("-Xmx256m"), Stream.of(javaOptions)).toList();
     }
 
+    /** From the next start on, it runs the release with this launcher; null: this build. */
+    NodeProcess use(@Nullable Path release) {
+        launcher = release;
+        return this;
+    }
+
+    private List<String> command(String role) throws IOException {
+        return launcher == null
+                ? ServerJar.command(javaOptions, role)
+                : new ArrayList<>(List.of(
+                        "env",
+                        "JUMPMQ_JAVA_OPTS=-XX:TieredStopAtLevel=1 " + String.join(" ", javaOptions),
+                        launcher.toString(),
+                        role));
+    }
+
     /** Starts it, and does not wait. */
     NodeProcess start(String... more) throws IOException {
         return startWith(clusterOptions(more));
@@ -66,7 +83,7 @@ final class NodeProcess {
 
     NodeProcess startAsRouter(NodeProcess member) throws IOException {
         return launch(
-                ServerJar.command(javaOptions, "router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
+                command("router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
     }
 
     private List<String> clusterOptions(String... more) {
@@ -86,7 +103,7 @@ final class NodeProcess {
 
     /** Starts it with nothing about a cluster but what is said here. */
     NodeProcess startWith(List<String> options) throws IOException {
-        List<String> command = ServerJar.command(javaOptions);
+        List<String> command = command("server");
         command.addAll(List.of("--data-dir", directory().toString(), "--set", "jumpmq.store.segment_size=4MiB"));
         return launch(command, options);
     }
@@ -123,8 +140,13 @@ final class NodeProcess {
      * @param nodes has each before it starts, for whoever ends them
      */
     static void startThree(Path folder, List<NodeProcess> nodes) throws IOException {
+        startThree(folder, nodes, null);
+    }
+
+    /** @param release see {@link #use} */
+    static void startThree(Path folder, List<NodeProcess> nodes, @Nullable Path release) throws IOException {
         for (int i = 1; i <= 3; i++) {
-            nodes.add(new NodeProcess("n" + i, folder));
+            nodes.add(new NodeProcess("n" + i, folder).use(release));
         }
         nodes.get(0).start().awaitReady();
         nodes.get(1).join(nodes.get(0));

@@ -1,0 +1,118 @@
+package io.jumpmq.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Upgrades three nodes and a router of release 0.2.0 one by one, under load. The router comes last, so that it meets
+ * nodes of both versions. {@code -Dupgrade.from} names that release's launcher; {@code .ci/run upgrade} builds it.
+ */
+@EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
+class RollingUpgradeIT {
+    /** A ring without load, whose weights change after each step. */
+    private static final String CHANGING = "rings/%2F/changing";
+
+    private static final int KEYS = 20;
+
+    private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
+    private final List<NodeProcess> processes = new ArrayList<>();
+    private int changes;
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        for (NodeProcess process : processes) {
+            process.kill();
+        }
+    }
+
+    @Test
+    void noConfirmedMessageIsLostAndAllNodesRouteAlike(@TempDir Path folder) throws Exception {
+        NodeProcess.startThree(folder, processes, release);
+        List<NodeProcess> nodes = List.copyOf(processes);
+        assertThat(nodes.get(0).get("overview").path("product_version").asText()).isEqualTo("0.2.0");
+        List<String> quorum = declareRing("quorum", "quorum", nodes);
+        List<String> classic = declareRing("classic", "classic", nodes);
+        declareRing("changing", "classic", nodes);
+        NodeProcess router = new NodeProcess("router", folder).use(release);
+        processes.add(router);
+        router.startAsRouter(nodes.get(0)).awaitReady();
+        List<ClusterLoad> loads = List.of(
+                new ClusterLoad(processes, "quorum", quorum, true), new ClusterLoad(processes, "classic", classic));
+
+        for (NodeProcess node : nodes) {
+            awaitService(node, loads);
+            node.stop();
+            node.use(null).start().awaitReady();
+        }
+        awaitService(nodes.get(0), loads);
+        router.stop();
+        router.use(null).startAsRouter(nodes.get(0)).awaitReady();
+        awaitService(router, loads);
+
+        String elastic = "{\"durable\": true, \"arguments\": {\"x-queue-type\": \"elastic\"}}";
+        NodeProcess.await(
+                "the upgrade is complete", () -> nodes.get(0).status("PUT", "queues/%2F/elastic", elastic) / 100 == 2);
+        for (ClusterLoad load : loads) {
+            load.check();
+        }
+    }
+
+    /** Declares a ring with a queue for each node and the router to consume, each led by another node. */
+    private static List<String> declareRing(String ring, String type, List<NodeProcess> nodes) throws Exception {
+        List<String> queues = IntStream.rangeClosed(0, nodes.size()).mapToObj(i -> ring + i).toList();
+        for (int i = 0; i < queues.size(); i++) {
+            try (Connection connection = nodes.get((i + 1) % nodes.size()).connect()) {
+                Channel channel = connection.createChannel();
+                channel.exchangeDeclare(ring, "x-consistent-hash", true, false, Map.of("x-ordered", true));
+                channel.queueDeclare(
+                        queues.get(i),
+                        true,
+                        false,
+                        false,
+                        Map.of("x-queue-type", type, "x-queue-leader-locator", "client-local"));
+                channel.queueBind(queues.get(i), ring, "10");
+            }
+        }
+        return queues;
+    }
+
+    /** Waits until all clients make progress, any node may stop, and all route alike after a change through one. */
+    private void awaitService(NodeProcess through, List<ClusterLoad> loads) {
+        loads.forEach(ClusterLoad::awaitProgress);
+        for (NodeProcess node : processes.subList(0, 3)) {
+            NodeProcess.await(
+                    node.name + " may stop",
+                    () -> node.status("GET", "health/checks/node-is-quorum-critical", null) == 200);
+        }
+        String before = through.get(CHANGING).path("digest").asText();
+        String weights = "{\"weights\": {\"changing0\": " + (20 + ++changes * 7) + "}}";
+        NodeProcess.await(weights, () -> through.status("PUT", CHANGING + "/weights", weights) == 200);
+        String digest = through.get(CHANGING).path("digest").asText();
+        assertThat(digest).isNotEmpty().isNotEqualTo(before);
+        List<JsonNode> expected = destinations(through);
+        for (NodeProcess process : processes) {
+            NodeProcess.await(
+                    process.name + " has the changed ring",
+                    () -> process.get(CHANGING).path("digest").asText().equals(digest));
+            assertThat(destinations(process)).as(process.name).isEqualTo(expected);
+        }
+    }
+
+    private static List<JsonNode> destinations(NodeProcess process) {
+        return IntStream.range(0, KEYS)
+                .mapToObj(key -> process.get(CHANGING + "/locate?key=" + key).required("destination"))
+                .toList();
+    }
+}
