@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.app.cluster.ContactProbe;
 import io.jumpmq.app.cluster.ClusterMembership;
 import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.app.cluster.RouterMembership;
@@ -205,6 +206,11 @@ final class BrokerRecovery {
         } catch (RecoveryException e) {
             throw Objects.requireNonNull(store, "nothing was recorded")
                     .refused(e.number() - 1, String.valueOf(e.getMessage()));
+        }
+        if (settings.cluster != null && changes > 0) {
+            report.at("checking the versions of the other cluster nodes");
+            ContactProbe.requireNoSnapshot(
+                    settings.cluster, settings.nodeName, broker.incarnation().node(), broker.catalog().cluster());
         }
         if (store != null) {
             report.at("starting the store in " + settings.dataDirectory);

@@ -90,13 +90,8 @@ final class Liveness {
 
     void sendHeartbeats(long spareDiskBytes) {
         hasDiskAlarm = spareDiskBytes < 0;
-        ClusterRecord cluster = log.catalog().cluster();
         Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes, followsLog(), log.leader());
-        for (Incarnation other : others()) {
-            if (heartbeat.followsLog() || cluster.versionOf(other.node()) >= Heartbeat.FOLLOWS_LOG_VERSION) {
-                peers.send(other.node(), heartbeat);
-            }
-        }
+        others().forEach(other -> peers.send(other.node(), heartbeat));
     }
 
     void update(long nowMillis) {

@@ -70,7 +70,7 @@ final class Peers {
      * @param appliedIndex of the log
      * @param alarm why it does not follow the log any more; empty: it does
      * @param load what it has that counts everywhere
-     * @param log null if it does not take part in Raft, or is an older node
+     * @param log null if it does not take part in Raft
      */
     record Status(
             long appliedIndex,
@@ -163,7 +163,7 @@ final class Peers {
         send(to, status.encode());
     }
 
-    /** Only to a node that has reported that it is restored: older nodes do not know it. */
+    /** Only to a node that has reported that it is restored. */
     void tellAbandoned(NodeId node, NodeId member) {
         send(node, Wire.writeUuid(Fragments.newMessage().writeByte(ABANDON), member.value()));
     }
@@ -176,7 +176,7 @@ final class Peers {
         send(node, Fragments.newMessage().writeByte(FORGOTTEN).writeLong(index));
     }
 
-    /** Only once the cluster replicates queues: older nodes do not know it. It is sent on a busy lane too. */
+    /** A heartbeat is sent on a busy lane too. */
     void send(NodeId to, Heartbeat heartbeat) {
         Lane lane = lane(to);
         if (lane != null) {

@@ -1,5 +1,11 @@
 package io.jumpmq.app.cluster;
 
+import org.jspecify.annotations.Nullable;
+import java.util.UUID;
+import java.util.List;
+import java.util.ArrayList;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.app.startup.ProductVersion;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.Incarnation;
@@ -17,10 +23,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Shakes hands with a contact before a node deletes its data to join it: a wrong address, secret or certificate must cost nothing. It has
- * links of its own, because the broker may be stopped, and would be refused as the member of another cluster.
+ * Connects to other nodes before this one changes its data, so that a wrong address, secret, certificate or version
+ * costs nothing. It has its own links and a random identity, because the broker may be stopped or belong to another cluster.
  */
 public final class ContactProbe implements LaneHandler {
+    /** The catalog version of release 0.2.0. */
+    private static final int OLDEST_PEER = 5;
+
     private final CompletableFuture<NodeId> peer = new CompletableFuture<>();
 
     private ContactProbe() {}
@@ -33,10 +42,8 @@ public final class ContactProbe implements LaneHandler {
     public static NodeId authenticate(ClusterSettings settings, String name) throws IOException {
         InetSocketAddress contact = settings.discovery().lookUp().others().get(0);
         ContactProbe probe = new ContactProbe();
-        LocalNode self = new LocalNode(Incarnation.ofNewNode(), name, ProductVersion.get(), () -> null);
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), probe.peer::completeExceptionally);
-                NettyLinks links = new NettyLinks(
-                        new ClusterSockets(loops), self, member -> null, settings.secret(), settings.tlsContext())) {
+                NettyLinks links = links(settings, name, null, loops)) {
             links.open(contact.getHostString(), contact.getPort(), loops.catalogLoop(), probe);
             return probe.peer.join();
         } catch (CompletionException e) {
@@ -46,6 +53,47 @@ public final class ContactProbe implements LaneHandler {
                             + "); nothing was changed. Specify the cluster port of a running node with the same secret or certificate authority",
                     e);
         }
+    }
+
+    /**
+     * Checks that no other node of the cluster runs a snapshot. A node that does not answer passes: the links refuse it later.
+     *
+     * @param cluster as this node's data directory records it
+     * @throws IllegalArgumentException if one does
+     */
+    public static void requireNoSnapshot(ClusterSettings settings, String name, NodeId self, ClusterRecord cluster)
+            throws IOException {
+        Change.ClusterFounded founded = cluster.founded();
+        if (founded != null && cluster.allKnow(OLDEST_PEER)) {
+            return;
+        }
+        List<InetSocketAddress> contacts = new ArrayList<>(settings.discovery().lookUp().others());
+        cluster.members().stream()
+                .filter(member -> !member.id().equals(self))
+                .forEach(member -> contacts.add(InetSocketAddress.createUnresolved(member.host(), member.port())));
+        if (contacts.isEmpty()) {
+            return;
+        }
+        List<ContactProbe> probes = contacts.stream().map(contact -> new ContactProbe()).toList();
+        try (EventLoops loops = new EventLoops(
+                        1,
+                        SteadyClock.ofMachine(),
+                        failure -> probes.forEach(probe -> probe.peer.completeExceptionally(failure)));
+                NettyLinks links = links(settings, name, founded == null ? null : founded.id(), loops)) {
+            for (int i = 0; i < probes.size(); i++) {
+                links.open(contacts.get(i).getHostString(), contacts.get(i).getPort(), loops.catalogLoop(), probes.get(i));
+            }
+            probes.forEach(probe -> probe.peer.handle((peer, failure) -> true).join());
+            if (links.incompatibility() != null) {
+                throw new IllegalArgumentException(links.incompatibility()
+                        + ". The data directory is unchanged, so the previous version can still open it");
+            }
+        }
+    }
+
+    private static NettyLinks links(ClusterSettings settings, String name, @Nullable UUID cluster, EventLoops loops) {
+        LocalNode self = new LocalNode(Incarnation.ofNewNode(), name, ProductVersion.get(), () -> cluster);
+        return new NettyLinks(new ClusterSockets(loops), self, member -> null, settings.secret(), settings.tlsContext());
     }
 
     @Override

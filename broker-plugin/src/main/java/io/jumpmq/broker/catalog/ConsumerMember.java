@@ -29,7 +29,7 @@ public final class ConsumerMember {
      * @param arguments returns the value of a name, typed as in a field table; null if there is none
      * @throws AmqpException PRECONDITION_FAILED if a value is invalid
      */
-    public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue, Catalog catalog) {
+    public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue) {
         if (queue.settings().elastic() == null) {
             return MemberOptions.DEFAULT;
         }
@@ -39,18 +39,15 @@ public final class ConsumerMember {
                 id == null ? null : id(id, queue),
                 weight == null ? MemberOptions.DEFAULT.weight() : weight(TextValues.parse(weight), queue),
                 0,
-                wantsHeaders(arguments.apply(HEADERS), queue, catalog));
+                wantsHeaders(arguments.apply(HEADERS), queue));
     }
 
-    private static boolean wantsHeaders(@Nullable Object value, QueueRecord queue, Catalog catalog) {
+    private static boolean wantsHeaders(@Nullable Object value, QueueRecord queue) {
         if (value == null) {
             return false;
         }
         if (!(TextValues.parse(value) instanceof Boolean wants)) {
             throw invalid(HEADERS, queue, "expected true or false");
-        }
-        if (wants && !catalog.cluster().allKnow(ClusterRecord.STATE_RECORDS)) {
-            throw invalid(HEADERS, queue, "not supported by all nodes of the cluster; finish the upgrade first");
         }
         return wants;
     }

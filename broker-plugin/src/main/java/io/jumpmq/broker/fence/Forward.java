@@ -61,16 +61,14 @@ final class Forward implements Publication.Settlement {
         return open > 0 && !Arrays.equals(targets, remaining(router.apply(message())));
     }
 
-    /** @param version all but the targets' epochs; null if the publishes get no stamps */
-    void sendTo(Target[] newTargets, @Nullable RouteStamp version, Loop loop) {
+    /** @param version all but the targets' epochs */
+    void sendTo(Target[] newTargets, RouteStamp version, Loop loop) {
         targets = newTargets;
         open = targets.length;
         sent = new Publication[open];
         for (int i = 0; i < sent.length; i++) {
             sent[i] = new Publication(message(), i, publication.unconfirmed(), 1, loop, this);
-            if (version != null) {
-                sent[i].routedBy(new RouteStamp(targets[i].epoch(), version.routedAt(), version.round()));
-            }
+            sent[i].routedBy(new RouteStamp(targets[i].epoch(), version.routedAt(), version.round()));
             if (publication.isResent()) {
                 sent[i].markResent();
             }

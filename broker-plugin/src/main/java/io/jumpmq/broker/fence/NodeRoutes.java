@@ -25,10 +25,6 @@ public record NodeRoutes(CatalogActor commands) implements RouteSource {
         return false;
     }
 
-    @Override
-    public boolean hasStamps() {
-        return commands.catalog().cluster().allKnow(ClusterRecord.ORDERED_RINGS);
-    }
 
     @Override
     public long index() {

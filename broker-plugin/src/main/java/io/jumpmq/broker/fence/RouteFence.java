@@ -53,7 +53,6 @@ public final class RouteFence {
     private long version = RouteSource.CHANGING;
 
     private long round;
-    private boolean hasStamps;
     private boolean isCatchingUp;
     private boolean isPolling;
 
@@ -83,7 +82,6 @@ public final class RouteFence {
     /** Sends a message, and settles its publication later; never with {@link PublishOutcome#STALE}. */
     public void send(Publication publication, Route route) {
         version = isIdle() ? route.version() : version;
-        hasStamps = hasStamps || (held.isEmpty() && catalog.hasStamps());
         Forward forward = new Forward(this, unanswered.nextTag(), publication);
         unanswered.add(forward);
         long index = catalog.index();
@@ -100,14 +98,14 @@ public final class RouteFence {
 
     private void dispatch(Forward forward, Target[] targets, long index) {
         boolean isCurrent = !catalog.mayLag() || forward.number < caughtUpBelow;
-        if (!isCurrent && (targets.length == 0 || !hasStamps)) {
+        if (!isCurrent && targets.length == 0) {
             hold(forward);
             catchUp();
         } else if (targets.length == 0) {
             finish(forward);
         } else {
             RouteStamp stamp = new RouteStamp(RouteStamp.CURRENT, isCurrent ? RouteStamp.CURRENT : index, round);
-            forward.sendTo(targets, hasStamps ? stamp : null, loop);
+            forward.sendTo(targets, stamp, loop);
         }
     }
 
@@ -185,7 +183,6 @@ public final class RouteFence {
         state = State.OPEN;
         version = newVersion;
         isOutdated = false;
-        hasStamps = catalog.hasStamps();
         List<Forward> released = takeHeld();
         for (int i = 0; i < released.size(); i++) {
             dispatch(released.get(i), released.get(i).remaining(routes.get(i)), index);

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each node sends to each other one four times a second. Older nodes send and read only the first two fields.
+ * What each node sends to each other one four times a second.
  *
  * @param lost the nodes that the sender no longer hears
  * @param spareDiskBytes how much the sender can store before its disk alarm
@@ -20,15 +20,8 @@ public record Heartbeat(
         long spareDiskBytes,
         boolean followsLog,
         @Nullable NodeId leader) {
-    /** The catalog version of the nodes that read {@link #followsLog}. */
-    public static final int FOLLOWS_LOG_VERSION = 5;
+    static final Heartbeat NONE = new Heartbeat(List.of(), 0, true, null);
 
-    static final Heartbeat NONE = new Heartbeat(List.of(), 0);
-
-    /** That of an older node, which is silent while it does not follow the log. */
-    Heartbeat(List<Incarnation> lost, long spareDiskBytes) {
-        this(lost, spareDiskBytes, true, null);
-    }
 
     public void write(ByteBuf out) {
         Wire.writeList(
@@ -41,10 +34,7 @@ public record Heartbeat(
 
     public static Heartbeat read(ByteBuf in) {
         List<Incarnation> lost = Wire.readList(in, from -> new Incarnation(readNode(from), from.readLong()));
-        long spareDiskBytes = in.readLong();
-        return in.isReadable()
-                ? new Heartbeat(lost, spareDiskBytes, in.readBoolean(), in.readBoolean() ? readNode(in) : null)
-                : new Heartbeat(lost, spareDiskBytes);
+        return new Heartbeat(lost, in.readLong(), in.readBoolean(), in.readBoolean() ? readNode(in) : null);
     }
 
     private static NodeId readNode(ByteBuf in) {

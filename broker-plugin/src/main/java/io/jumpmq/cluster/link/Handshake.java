@@ -21,6 +21,9 @@ final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
     static final int NONCE_BYTES = 32;
 
+    /** The version that all releases before 0.2.0 report. Their queue protocols are no longer supported. */
+    private static final String SNAPSHOT = "0.1.0-SNAPSHOT";
+
     /** Whose proof it is. */
     enum Part {
         CALLER,
@@ -126,6 +129,13 @@ final class Handshake {
                                     ? ""
                                     : ": two clusters never merge. Correct the address or DNS name, or move each node of one"
                                             + " cluster to the other with 'jumpmq cluster leave' and 'jumpmq cluster join'"));
+        }
+        if (peer.version().equals(SNAPSHOT)) {
+            throw new LinkException(
+                    Refusal.INCOMPATIBLE_VERSION,
+                    "'" + peer.name() + "' runs JumpMQ " + SNAPSHOT + ", which cannot share a cluster with version "
+                            + self.version() + " on '" + self.name()
+                            + "': stop all nodes and routers and upgrade them together, or upgrade each one to 0.2.0 first");
         }
     }
 

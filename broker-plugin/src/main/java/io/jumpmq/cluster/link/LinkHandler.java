@@ -378,6 +378,8 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
             links.log().trouble(where, reason, isPeers, loop.nowMillis());
             if (isPeers && reason.refusal() == Refusal.CLONE) {
                 links.suspicion().refused(loop.nowMillis());
+            } else if (!isPeers && reason.refusal() == Refusal.INCOMPATIBLE_VERSION) {
+                links.noteIncompatible(reason.reason());
             }
         }
         if (caller != null) {

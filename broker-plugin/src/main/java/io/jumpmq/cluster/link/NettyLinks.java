@@ -64,6 +64,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     private final Set<LinkHandler> connections = ConcurrentHashMap.newKeySet();
     private final List<Channel> listeners = new ArrayList<>();
     private volatile boolean isClosed;
+    private volatile @Nullable String incompatibility;
 
     /**
      * Links that neither listen nor call yet.
@@ -263,6 +264,11 @@ public final class NettyLinks implements Links, AutoCloseable {
         connections.forEach(connection -> connection.keepAliveIfOn(loop));
     }
 
+    /** Why this node last refused a peer for its version; null if it never has. */
+    public @Nullable String incompatibility() {
+        return incompatibility;
+    }
+
     @Override
     public long ignored() {
         return ignored.get();
@@ -298,6 +304,10 @@ public final class NettyLinks implements Links, AutoCloseable {
 
     @Nullable LaneAcceptor acceptor(Service service) {
         return acceptors.get(service);
+    }
+
+    void noteIncompatible(String reason) {
+        incompatibility = reason;
     }
 
     void countIgnored() {

@@ -20,7 +20,7 @@ import java.util.function.IntSupplier;
 
 /** Encodes a {@link Resumption} and its answer. Consumers are known by their numbers on the origin's node. */
 final class ResumptionCodec {
-    /** The flags of a subscription. Earlier versions read a boolean, and have no elastic queues. */
+    /** The flags of a subscription. */
     private static final int NO_ACK = 1;
 
     private static final int HAS_MEMBER = 2;
@@ -117,7 +117,7 @@ final class ResumptionCodec {
         return new MemberOptions(id.isEmpty() ? null : id, weight, in.readLong(), (flags & ASSIGNMENT_HEADERS) != 0);
     }
 
-    /** Says only what was granted: the origin has its own numbers, and both ends count a granted claim as a delivery. */
+    /** Writes only what was granted. The origin has its own consumer numbers, and the claims' attempts precede this. */
     static void write(ByteBuf out, Resumed resumed) {
         out.writeLong(resumed.epoch()).writeLong(resumed.nextPosition());
         resumed.consumers().forEach(number -> out.writeBoolean(number != Resumed.REFUSED));

@@ -39,7 +39,7 @@ final class WatchedFigures {
         sent.remove(queue);
     }
 
-    /** Answers a node of an earlier version, which asks each time. */
+    /** Answers an {@link Order#FIGURES}. */
     void send(long queue) {
         sendIfChanged(queue, Unpooled.EMPTY_BUFFER);
     }

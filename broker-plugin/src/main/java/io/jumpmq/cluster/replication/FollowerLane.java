@@ -121,10 +121,6 @@ final class FollowerLane implements LaneHandler {
                 case BEGIN -> begin(new Session(id, in));
                 case END -> end(id);
                 case MARK -> mark(in.readLong());
-                case PING -> {
-                    Protocol.begin(out, Protocol.Response.PONG, 0);
-                    out.end();
-                }
                 default -> write(type, id, in);
             }
         }

@@ -38,7 +38,7 @@ final class Protocol {
         FETCH,
         /** Asks the follower to flush all earlier records: their size in all. */
         MARK,
-        /** Asks for a sign of life. Only older leaders send it. */
+        /** Retired; it keeps the later codes in place. */
         PING,
         /** An elastic queue's assignment table. */
         TABLE,

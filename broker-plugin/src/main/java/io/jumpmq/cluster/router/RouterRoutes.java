@@ -43,10 +43,6 @@ final class RouterRoutes implements RouteSource {
         return true;
     }
 
-    @Override
-    public boolean hasStamps() {
-        return log.machine().catalog().cluster().allKnow(ClusterRecord.ORDERED_RINGS);
-    }
 
     @Override
     public long index() {

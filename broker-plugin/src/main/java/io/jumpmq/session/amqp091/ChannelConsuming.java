@@ -123,10 +123,7 @@ final class ChannelConsuming {
                 consumerPrefetch,
                 prefetch.isLimited(),
                 ConsumerPriority.of(consume.arguments(), queue),
-                ConsumerMember.of(
-                        consume.arguments()::get,
-                        queue,
-                        connection.context().broker().catalog()));
+                ConsumerMember.of(consume.arguments()::get, queue));
         OptionalLong timeout =
                 ConsumerTimeout.of(ConsumerTimeout.ARGUMENT, consume.arguments().get(ConsumerTimeout.ARGUMENT), queue);
         connection.context().broker().consuming(queue, consume.arguments(), consume.noAck());

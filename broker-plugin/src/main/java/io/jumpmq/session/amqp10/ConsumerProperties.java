@@ -32,8 +32,8 @@ final class ConsumerProperties {
     }
 
     /** See {@link ConsumerMember#of}. */
-    static MemberOptions member(Sender link, QueueRecord queue, Catalog catalog) {
-        return ConsumerMember.of(name -> get(link, name), queue, catalog);
+    static MemberOptions member(Sender link, QueueRecord queue) {
+        return ConsumerMember.of(name -> get(link, name), queue);
     }
 
     /** Integers and text have the types of a field table. */

@@ -141,7 +141,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 true,
                 ConsumerProperties.priority(link),
                 ConsumerProperties.member(
-                        link, record, session.connection().context().broker().catalog()));
+                        link, record));
         session.connection().context().broker().consuming(record, FieldTable.EMPTY, presettled);
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);

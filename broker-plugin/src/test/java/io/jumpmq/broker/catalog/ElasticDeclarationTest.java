@@ -219,18 +219,6 @@ class ElasticDeclarationTest {
                 .forEach(catalog.catalog::apply);
     }
 
-    @Test
-    void assignmentHeadersWaitForTheLastNodeToBeUpgraded() {
-        found();
-        QueueRecord queue = catalog.queue("q", ELASTIC);
-        Map<String, Object> arguments = Map.of("x-assignment-headers", true);
-        catalog.run(new Command.AdmitMember(SECOND, 4));
-        assertRefused(() -> ConsumerMember.of(arguments::get, queue, catalog.catalog), "finish the upgrade");
-
-        catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        assertThat(ConsumerMember.of(arguments::get, queue, catalog.catalog).assignmentHeaders())
-                .isTrue();
-    }
 
     @Test
     void elasticQueuesWaitForTheLastNodeToBeUpgraded() {

@@ -36,7 +36,6 @@ class RouteFenceTest implements LoopThread, RouteSource {
     private final QueuePort c = queue("c");
     private long index = 10;
     private boolean isChanging;
-    private boolean hasStamps = true;
     private long rounds;
     private long heldBytes;
 
@@ -57,10 +56,6 @@ class RouteFenceTest implements LoopThread, RouteSource {
         return true;
     }
 
-    @Override
-    public boolean hasStamps() {
-        return hasStamps;
-    }
 
     @Override
     public long index() {
@@ -325,18 +320,4 @@ class RouteFenceTest implements LoopThread, RouteSource {
         assertThat(sent).containsExactly("1a", "1c", "1c");
     }
 
-    @Test
-    void nodesThatReadNoStampsGetOnlyCurrentRoutesUntilTheyAreUpgraded() {
-        hasStamps = false;
-        publish(1, 0);
-        publish(2, 0);
-        endCatchUp(true);
-        assertThat(stamp("1a")).isEqualTo(RouteStamp.NONE);
-        hasStamps = true;
-        publish(3, 0);
-        assertThat(sent).containsExactly("1a");
-        endCatchUp(true);
-        publish(4, 0);
-        assertThat(sent).containsExactly("1a", "2a", "3a", "4a");
-    }
 }

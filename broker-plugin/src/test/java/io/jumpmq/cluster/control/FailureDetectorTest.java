@@ -29,7 +29,7 @@ class FailureDetectorTest {
     }
 
     private void hear(Incarnation from, Incarnation... lost) {
-        detector.heard(from, new Heartbeat(List.of(lost), 0));
+        detector.heard(from, new Heartbeat(List.of(lost), 0, true, null));
     }
 
     /** Time passes in which only C is heard. */
@@ -93,14 +93,11 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aHeartbeatBeginsWithAllThatOlderNodesSendAndRead() {
+    void aHeartbeatIsReadAsItWasWritten() {
         Heartbeat heartbeat = new Heartbeat(List.of(), 7, false, B.node());
         ByteBuf bytes = Unpooled.buffer();
         heartbeat.write(bytes);
-        ByteBuf older = Unpooled.buffer().writeInt(0).writeLong(7);
-        assertThat(bytes.slice(0, older.readableBytes())).isEqualTo(older);
         assertThat(Heartbeat.read(bytes)).isEqualTo(heartbeat);
-        assertThat(Heartbeat.read(older)).isEqualTo(new Heartbeat(List.of(), 7, true, null));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.jumpmq.cluster.link;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.node.Incarnation;
@@ -57,6 +59,15 @@ class HandshakeTest {
     void whoDoesNotKnowItIsRefusedAndBothEndsSayWhy() {
         talk(conversation.of(ONE, "another"), with(TWO), Service.CONSENSUS, TWO.node());
         expectRefusal(Refusal.WRONG_SECRET, "different cluster secrets");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSnapshotIsRefusedWithTheWayToUpgrade(boolean snapshotCalls) {
+        NodeIdentity old = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", "0.1.0-SNAPSHOT");
+        talk(with(snapshotCalls ? old : ONE), with(snapshotCalls ? ONE : old), Service.QUEUES, null);
+        expectRefusal(Refusal.INCOMPATIBLE_VERSION, "'n2' runs JumpMQ 0.1.0-SNAPSHOT");
+        assertThat(caller.end().reason()).contains("upgrade each one to 0.2.0 first");
     }
 
     @Test

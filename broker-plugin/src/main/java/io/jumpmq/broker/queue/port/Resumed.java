@@ -12,8 +12,7 @@ import java.util.stream.IntStream;
  * @param nextPosition no later publish gets a lower position
  * @param consumers the number of each resumed consumer, or {@link #REFUSED} if exclusive use excludes it
  * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #GONE} or {@link #REFUSED}
- * @param bucketOnly the indexes of the claims that {@linkplain #holdsBucketOnly only hold a bucket}. A lane to an
- *     older release renumbers the attempts, so an origin cannot tell that from them
+ * @param bucketOnly the indexes of the claims that {@linkplain #holdsBucketOnly only hold a bucket}
  */
 public record Resumed(
         long epoch, long nextPosition, List<Long> consumers, List<Integer> attempts, Set<Integer> bucketOnly) {
