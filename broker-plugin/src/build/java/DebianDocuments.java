@@ -44,6 +44,7 @@ final class DebianDocuments {
         write(
                 documents.resolve("client-changes.md.gz"),
                 gzip(Files.readAllBytes(Path.of("../docs/client-changes.md"))));
+        write(documents.resolve("upgrading.md.gz"), gzip(Files.readAllBytes(Path.of("../docs/upgrading.md"))));
         String changelog = changelog(arguments[1], OffsetDateTime.parse(arguments[2]));
         write(documents.resolve("changelog.gz"), gzip(changelog.getBytes(UTF_8)));
     }

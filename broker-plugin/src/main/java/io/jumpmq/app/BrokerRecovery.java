@@ -1,7 +1,7 @@
 package io.jumpmq.app;
 
-import io.jumpmq.app.cluster.ContactProbe;
 import io.jumpmq.app.cluster.ClusterMembership;
+import io.jumpmq.app.cluster.ContactProbe;
 import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.app.cluster.RouterMembership;
 import io.jumpmq.app.plugins.Plugins;
@@ -210,7 +210,10 @@ final class BrokerRecovery {
         if (settings.cluster != null && changes > 0) {
             report.at("checking the versions of the other cluster nodes");
             ContactProbe.requireNoSnapshot(
-                    settings.cluster, settings.nodeName, broker.incarnation().node(), broker.catalog().cluster());
+                    settings.cluster,
+                    settings.nodeName,
+                    broker.incarnation().node(),
+                    broker.catalog().cluster());
         }
         if (store != null) {
             report.at("starting the store in " + settings.dataDirectory);

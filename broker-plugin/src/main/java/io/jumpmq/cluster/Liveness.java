@@ -1,7 +1,6 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.node.Incarnation;

@@ -82,8 +82,7 @@ final class NodeProcess {
     }
 
     NodeProcess startAsRouter(NodeProcess member) throws IOException {
-        return launch(
-                command("router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
+        return launch(command("router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
     }
 
     private List<String> clusterOptions(String... more) {

@@ -41,7 +41,8 @@ class RollingUpgradeIT {
     void noConfirmedMessageIsLostAndAllNodesRouteAlike(@TempDir Path folder) throws Exception {
         NodeProcess.startThree(folder, processes, release);
         List<NodeProcess> nodes = List.copyOf(processes);
-        assertThat(nodes.get(0).get("overview").path("product_version").asText()).isEqualTo("0.2.0");
+        assertThat(nodes.get(0).get("overview").path("product_version").asText())
+                .isEqualTo("0.2.0");
         List<String> quorum = declareRing("quorum", "quorum", nodes);
         List<String> classic = declareRing("classic", "classic", nodes);
         declareRing("changing", "classic", nodes);
@@ -71,7 +72,8 @@ class RollingUpgradeIT {
 
     /** Declares a ring with a queue for each node and the router to consume, each led by another node. */
     private static List<String> declareRing(String ring, String type, List<NodeProcess> nodes) throws Exception {
-        List<String> queues = IntStream.rangeClosed(0, nodes.size()).mapToObj(i -> ring + i).toList();
+        List<String> queues =
+                IntStream.rangeClosed(0, nodes.size()).mapToObj(i -> ring + i).toList();
         for (int i = 0; i < queues.size(); i++) {
             try (Connection connection = nodes.get((i + 1) % nodes.size()).connect()) {
                 Channel channel = connection.createChannel();

@@ -1,12 +1,8 @@
 package io.jumpmq.app.cluster;
 
-import org.jspecify.annotations.Nullable;
-import java.util.UUID;
-import java.util.List;
-import java.util.ArrayList;
+import io.jumpmq.app.startup.ProductVersion;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
-import io.jumpmq.app.startup.ProductVersion;
 import io.jumpmq.broker.loop.SteadyClock;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -18,9 +14,13 @@ import io.jumpmq.transport.EventLoops;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects to other nodes before this one changes its data, so that a wrong address, secret, certificate or version
@@ -67,21 +67,24 @@ public final class ContactProbe implements LaneHandler {
         if (founded != null && cluster.allKnow(OLDEST_PEER)) {
             return;
         }
-        List<InetSocketAddress> contacts = new ArrayList<>(settings.discovery().lookUp().others());
+        List<InetSocketAddress> contacts =
+                new ArrayList<>(settings.discovery().lookUp().others());
         cluster.members().stream()
                 .filter(member -> !member.id().equals(self))
                 .forEach(member -> contacts.add(InetSocketAddress.createUnresolved(member.host(), member.port())));
         if (contacts.isEmpty()) {
             return;
         }
-        List<ContactProbe> probes = contacts.stream().map(contact -> new ContactProbe()).toList();
+        List<ContactProbe> probes =
+                contacts.stream().map(contact -> new ContactProbe()).toList();
         try (EventLoops loops = new EventLoops(
                         1,
                         SteadyClock.ofMachine(),
                         failure -> probes.forEach(probe -> probe.peer.completeExceptionally(failure)));
                 NettyLinks links = links(settings, name, founded == null ? null : founded.id(), loops)) {
             for (int i = 0; i < probes.size(); i++) {
-                links.open(contacts.get(i).getHostString(), contacts.get(i).getPort(), loops.catalogLoop(), probes.get(i));
+                links.open(
+                        contacts.get(i).getHostString(), contacts.get(i).getPort(), loops.catalogLoop(), probes.get(i));
             }
             probes.forEach(probe -> probe.peer.handle((peer, failure) -> true).join());
             if (links.incompatibility() != null) {
@@ -93,7 +96,8 @@ public final class ContactProbe implements LaneHandler {
 
     private static NettyLinks links(ClusterSettings settings, String name, @Nullable UUID cluster, EventLoops loops) {
         LocalNode self = new LocalNode(Incarnation.ofNewNode(), name, ProductVersion.get(), () -> cluster);
-        return new NettyLinks(new ClusterSockets(loops), self, member -> null, settings.secret(), settings.tlsContext());
+        return new NettyLinks(
+                new ClusterSockets(loops), self, member -> null, settings.secret(), settings.tlsContext());
     }
 
     @Override

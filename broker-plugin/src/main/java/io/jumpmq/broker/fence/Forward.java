@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** One message in a fence, until each of its queues has given a final answer. It may take several attempts. */
 final class Forward implements Publication.Settlement {

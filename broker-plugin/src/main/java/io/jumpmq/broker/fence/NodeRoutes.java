@@ -1,7 +1,6 @@
 package io.jumpmq.broker.fence;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -24,7 +23,6 @@ public record NodeRoutes(CatalogActor commands) implements RouteSource {
     public boolean mayLag() {
         return false;
     }
-
 
     @Override
     public long index() {

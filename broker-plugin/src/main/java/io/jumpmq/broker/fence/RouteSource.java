@@ -14,7 +14,6 @@ public interface RouteSource {
     /** Whether the catalog may lack a change that has been answered, as a router's may. Then every route needs a check. */
     boolean mayLag();
 
-
     /** See {@code RouteStamp.routedAt}. To be read before the {@link #version} that validates a route. */
     long index();
 

@@ -22,7 +22,6 @@ public record Heartbeat(
         @Nullable NodeId leader) {
     static final Heartbeat NONE = new Heartbeat(List.of(), 0, true, null);
 
-
     public void write(ByteBuf out) {
         Wire.writeList(
                 out, lost, (to, node) -> Wire.writeUuid(to, node.node().value()).writeLong(node.number()));

@@ -1,6 +1,5 @@
 package io.jumpmq.cluster.router;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -42,7 +41,6 @@ final class RouterRoutes implements RouteSource {
     public boolean mayLag() {
         return true;
     }
-
 
     @Override
     public long index() {

@@ -2,7 +2,6 @@ package io.jumpmq.session.amqp10;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.ConsumerTimeout;
 import io.jumpmq.broker.catalog.QueueRecord;

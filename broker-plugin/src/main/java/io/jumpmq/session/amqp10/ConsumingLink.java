@@ -140,8 +140,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 0,
                 true,
                 ConsumerProperties.priority(link),
-                ConsumerProperties.member(
-                        link, record));
+                ConsumerProperties.member(link, record));
         session.connection().context().broker().consuming(record, FieldTable.EMPTY, presettled);
         this.subscribed = session.connection().awaited(() -> {});
         this.number = queue.subscribe(loop, terms, this);

@@ -219,7 +219,6 @@ class ElasticDeclarationTest {
                 .forEach(catalog.catalog::apply);
     }
 
-
     @Test
     void elasticQueuesWaitForTheLastNodeToBeUpgraded() {
         found();

@@ -56,7 +56,6 @@ class RouteFenceTest implements LoopThread, RouteSource {
         return true;
     }
 
-
     @Override
     public long index() {
         return index;
@@ -319,5 +318,4 @@ class RouteFenceTest implements LoopThread, RouteSource {
         endCatchUp(true);
         assertThat(sent).containsExactly("1a", "1c", "1c");
     }
-
 }
