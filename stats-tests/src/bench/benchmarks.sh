@@ -7,6 +7,8 @@
 #     single, tls   one node beside RabbitMQ
 #     quorum        three nodes beside RabbitMQ
 #     scale         JumpMQ with ten times the queues, connections and backlog
+#     queues        thousands of queues on three nodes, beside RabbitMQ
+#     connections   thousands of connections, beside RabbitMQ
 #     render        measures nothing
 #   These parts keep their output in results/PART.txt:
 #     elastic, replica, routers, ordered, delayed, deduplication, ring
@@ -19,6 +21,12 @@
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
 #   BACKLOG            the messages in the backlog of single (default 100000)
+#   QUORUM_QUEUES      the sizes of queues, or none if empty (default "1000 10000")
+#   CLASSIC_QUEUES     likewise (default 50000)
+#   IDLE               the seconds for which those queues stay idle (default 30)
+#   CONNECTIONS        the sizes of connections (default "1000 10000"); they stay idle for DURATION
+#   BROKERS            the brokers of queues and connections (default "RabbitMQ JumpMQ")
+#   LIMIT              the seconds that one of their steps may take (default 120)
 #   MINUTES            the length of soak (default 60)
 #   BASE               the first port to use (default 27200)
 #   OUTPUT             the directory for the page and results/ (default: stats-tests); choose another for a trial
@@ -86,6 +94,8 @@ driver() {
     # With a trap, the shell waits until an interrupted suite has written the page.
     trap : INT TERM
     ROUNDS=${ROUNDS:-5} WARM_UP=${WARM_UP:-60} DURATION=${DURATION:-3} BACKLOG=${BACKLOG:-100000} \
+        QUORUM_QUEUES=${QUORUM_QUEUES-1000 10000} CLASSIC_QUEUES=${CLASSIC_QUEUES-50000} IDLE=${IDLE:-30} \
+        CONNECTIONS=${CONNECTIONS:-1000 10000} BROKERS=${BROKERS:-RabbitMQ JumpMQ} LIMIT=${LIMIT:-120} \
         MINUTES=${MINUTES:-60} BASE=${BASE:-27200} \
         java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
         -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
@@ -97,7 +107,7 @@ measured=()
 scripted=()
 for part; do
     case $part in
-        single | tls | quorum | scale) measured+=("$part") ;;
+        single | tls | quorum | scale | queues | connections) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;

@@ -12,6 +12,15 @@ public enum Figure {
     MEDIAN_CONFIRM("median confirm, µs", false),
     P99_CONFIRM("p99 confirm, µs", false),
     PAUSE("pause, ms", false),
+    IMPORT("import, s", false),
+    PUBLISH_TO_ALL("publish to all, s", false),
+    FAILOVER("failover, s", false),
+    CONNECT("connect, s", false),
+    SUBSCRIBE("subscribe, s", false),
+    RECONNECT("reconnect, s", false),
+    FAILED_ATTEMPTS("failed attempts", false),
+    DECLARED_DOWN("healthy nodes declared down", false),
+    IDLE_CPU("idle CPU, cores", false),
     RESIDENT("resident, MB", false);
 
     final String label;
@@ -20,5 +29,14 @@ public enum Figure {
     Figure(String label, boolean higherIsBetter) {
         this.label = label;
         this.higherIsBetter = higherIsBetter;
+    }
+
+    /** Whether a measurement can have this result. The time of a step that exceeded its limit is infinite. */
+    boolean allows(double value) {
+        return switch (this) {
+            case IMPORT, PUBLISH_TO_ALL, FAILOVER, CONNECT, SUBSCRIBE, RECONNECT -> value > 0;
+            case FAILED_ATTEMPTS, DECLARED_DOWN, IDLE_CPU -> value >= 0 && Double.isFinite(value);
+            default -> value > 0 && Double.isFinite(value);
+        };
     }
 }

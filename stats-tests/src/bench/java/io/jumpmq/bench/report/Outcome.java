@@ -20,7 +20,7 @@ public record Outcome(int round, String subject, String workload, Map<Figure, Do
         Map<Figure, Double> sorted = new EnumMap<>(Figure.class);
         sorted.putAll(figures);
         sorted.forEach((figure, value) -> {
-            if (!Double.isFinite(value) || value <= 0) {
+            if (!figure.allows(value)) {
                 throw new IllegalArgumentException(figure + " is " + value + ", so nothing was measured");
             }
         });

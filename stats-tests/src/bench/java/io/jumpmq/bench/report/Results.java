@@ -25,7 +25,7 @@ public record Results(String conditions, List<Outcome> outcomes) {
                 .toList();
     }
 
-    /** A row for each figure that both subjects have in at least one round. */
+    /** A row for each figure that both subjects have in at least one round, or that one of them never has. */
     public List<Row> compare(String reference, String subject) {
         List<Row> rows = new ArrayList<>();
         for (String workload :
@@ -33,9 +33,11 @@ public record Results(String conditions, List<Outcome> outcomes) {
             for (Figure figure : Figure.values()) {
                 Map<Integer, Double> references = byRound(reference, workload, figure);
                 Map<Integer, Double> subjects = byRound(subject, workload, figure);
-                references.keySet().retainAll(subjects.keySet());
-                subjects.keySet().retainAll(references.keySet());
-                if (!subjects.isEmpty()) {
+                if (!references.isEmpty() && !subjects.isEmpty()) {
+                    references.keySet().retainAll(subjects.keySet());
+                    subjects.keySet().retainAll(references.keySet());
+                }
+                if (!references.isEmpty() || !subjects.isEmpty()) {
                     rows.add(new Row(
                             workload, figure, List.copyOf(references.values()), List.copyOf(subjects.values())));
                 }

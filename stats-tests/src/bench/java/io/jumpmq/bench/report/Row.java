@@ -2,11 +2,18 @@ package io.jumpmq.bench.report;
 
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** One figure of one workload, for a subject and its reference. Both lists have a value for each round. */
+/** One figure of one workload, for a subject and its reference. Each list is empty, or has a value for each round. */
 public record Row(String workload, Figure figure, List<Double> references, List<Double> subjects) {
     int rounds() {
-        return subjects.size();
+        return Math.max(references.size(), subjects.size());
+    }
+
+    boolean hasRatio() {
+        return references.size() == subjects.size()
+                && Stream.concat(references.stream(), subjects.stream())
+                        .allMatch(value -> value > 0 && Double.isFinite(value));
     }
 
     /** A machine's speed drifts, so only values of the same round are divided. */

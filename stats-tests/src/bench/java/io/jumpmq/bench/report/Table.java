@@ -11,13 +11,16 @@ import java.util.Locale;
 public record Table(Results results, String reference, String subject) {
     private static final double TOLERATED_LOSS = 0.03;
 
+    /** The rows that have a ratio. */
     public List<Row> rows() {
-        return results.compare(reference, subject);
+        return results.compare(reference, subject).stream()
+                .filter(Row::hasRatio)
+                .toList();
     }
 
     /** The number of rounds and the conditions, the table, and every failure of either subject. */
     public String markdown() {
-        List<Row> rows = rows();
+        List<Row> rows = results.compare(reference, subject);
         int rounds = rows.stream().mapToInt(Row::rounds).max().orElse(0);
         StringBuilder text = new StringBuilder("Medians of " + rounds(rounds) + ". " + results.conditions() + "\n");
         if (!rows.isEmpty()) {
@@ -30,9 +33,9 @@ public record Table(Results results, String reference, String subject) {
                     " | ",
                     row.workload().equals(previous) ? "" : row.workload(),
                     row.figure().label + (row.rounds() < rounds ? " (" + rounds(row.rounds()) + ")" : ""),
-                    format(median(row.references())),
-                    format(median(row.subjects())),
-                    ratio(row));
+                    cell(row.references()),
+                    cell(row.subjects()),
+                    row.hasRatio() ? ratio(row) : "");
             text.append("| " + cells + " |\n");
             previous = row.workload();
         }
@@ -52,6 +55,21 @@ public record Table(Results results, String reference, String subject) {
                 .map(row -> String.format(
                         Locale.ROOT, "%.0f %% worse: %s: %s", 100 * row.loss(), row.workload(), row.figure().label))
                 .toList();
+    }
+
+    /** The median. A zero or a finite median does not hide the rounds that were worse. */
+    private static String cell(List<Double> values) {
+        if (values.isEmpty()) {
+            return "not measured";
+        }
+        double median = median(values);
+        double highest = Collections.max(values);
+        boolean hidesHighest = highest > median && (median == 0 || Double.isInfinite(highest));
+        return value(median) + (hidesHighest ? " (worst: " + value(highest) + ")" : "");
+    }
+
+    private static String value(double value) {
+        return Double.isInfinite(value) ? "over the limit" : format(value);
     }
 
     private static String rounds(int count) {

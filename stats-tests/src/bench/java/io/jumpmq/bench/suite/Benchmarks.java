@@ -52,14 +52,21 @@ public final class Benchmarks {
                 .map(line -> line.replaceAll(".*: |\\(R\\)|\\(TM\\)| Processor| CPU", ""))
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
+        String times = part.hasTrials()
+                ? String.format(
+                        "New brokers; %d s idle; a limit of %d s per step",
+                        part == Part.QUEUES ? Settings.idle().toSeconds() : Settings.seconds(),
+                        Settings.stepLimit().toSeconds())
+                : String.format("%d s of warm-up; %d s per load", Settings.warmUpSeconds(), Settings.seconds());
+        boolean hasRabbitMq =
+                part.hasTrials() ? Settings.products().stream().anyMatch(RabbitMq.class::isInstance) : part.hasPeer();
         return String.format(
-                "%d s of warm-up; %d s per load; %d cores of %s; JDK %s;%s %s.",
-                Settings.warmUpSeconds(),
-                Settings.seconds(),
+                "%s; %d cores of %s; JDK %s;%s %s.",
+                times,
                 Runtime.getRuntime().availableProcessors(),
                 processor,
                 System.getProperty("java.version"),
-                part.hasPeer() ? " RabbitMQ " + new RabbitMq(Settings.rabbitMq()).version() + ";" : "",
+                hasRabbitMq ? " RabbitMQ " + new RabbitMq(Settings.rabbitMq()).version() + ";" : "",
                 LocalDate.now(ZoneOffset.UTC));
     }
 }

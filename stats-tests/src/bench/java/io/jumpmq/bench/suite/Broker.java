@@ -1,13 +1,18 @@
 package io.jumpmq.bench.suite;
 
+import com.rabbitmq.client.TrustEverythingTrustManager;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.SocketFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 
 /** The running nodes of one product, on an empty data directory. Clients use the first node. */
 public final class Broker implements AutoCloseable {
@@ -100,10 +105,34 @@ public final class Broker implements AutoCloseable {
     }
 
     String uri() {
-        Ports ports = node(1).ports;
-        return layout.tls
-                ? "amqps://guest:guest@127.0.0.1:" + ports.amqps()
-                : "amqp://guest:guest@127.0.0.1:" + ports.amqp();
+        return (layout.tls ? "amqps" : "amqp") + "://guest:guest@127.0.0.1:" + port(1);
+    }
+
+    /** The port of a node for the measured clients. */
+    int port(int number) {
+        Ports ports = node(number).ports;
+        return layout.tls ? ports.amqps() : ports.amqp();
+    }
+
+    /** Sockets for the measured clients. They accept the certificate that this broker has signed itself. */
+    SocketFactory sockets() throws GeneralSecurityException {
+        if (!layout.tls) {
+            return SocketFactory.getDefault();
+        }
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, new TrustManager[] {new TrustEverythingTrustManager()}, null);
+        // Each connection stands for another client, so few should resume a session.
+        context.getClientSessionContext().setSessionCacheSize(1);
+        return context.getSocketFactory();
+    }
+
+    /** How often the nodes have logged that another one is down. */
+    long timesDeclaredDown() throws IOException {
+        long count = 0;
+        for (int number = 1; number <= size(); number++) {
+            count += product.timesDeclaredDown(directory, number);
+        }
+        return count;
     }
 
     /** The processor time of all nodes so far. */
@@ -111,9 +140,13 @@ public final class Broker implements AutoCloseable {
         return nodes.stream().mapToLong(node -> node.cpu().toNanos()).sum() / 1e3;
     }
 
-    /** Of the first node. */
+    /** Of all nodes. */
     double residentMegabytes() throws IOException {
-        return node(1).residentKilobytes() / 1024.0;
+        long kilobytes = 0;
+        for (Node node : nodes) {
+            kilobytes += node.residentKilobytes();
+        }
+        return kilobytes / 1024.0;
     }
 
     @Override

@@ -5,11 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** A build of JumpMQ, with its default settings. */
 public record JumpMq(String name, Path launcher) implements Product {
     static final String NAME = "JumpMQ";
     static final String BASELINE = "Baseline";
+
+    private static final Pattern NODE_DOWN = Pattern.compile("Nodes down: \\[\\w");
 
     public static JumpMq current() {
         return new JumpMq(NAME, Settings.jumpMq());
@@ -31,5 +34,13 @@ public record JumpMq(String name, Path launcher) implements Product {
         List<String> command = new ArrayList<>(List.of(launcher.toString()));
         command.addAll(Commands.words(options));
         return new ProcessBuilder(command).directory(directory.toFile());
+    }
+
+    @Override
+    public long timesDeclaredDown(Path directory, int number) throws IOException {
+        return NODE_DOWN
+                .matcher(Files.readString(directory.resolve("n" + number + ".out")))
+                .results()
+                .count();
     }
 }

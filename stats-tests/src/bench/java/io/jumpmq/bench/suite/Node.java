@@ -83,11 +83,26 @@ public final class Node {
 
     /** The body of the answer to an HTTP request. */
     public String get(int port, String path) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)))
-                .timeout(Duration.ofMillis(TIMEOUT_MILLIS))
-                .build();
+        HttpRequest request =
+                request(port, path).timeout(Duration.ofMillis(TIMEOUT_MILLIS)).build();
         return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    }
+
+    /** Sends JSON to the management API. The caller limits the wait. */
+    void post(String path, String json) throws IOException, InterruptedException {
+        HttpRequest request = request(ports.management(), path)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(json))
+                .build();
+        HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+        if (response.statusCode() / 100 != 2) {
+            throw new IOException(path + " answered " + response.statusCode() + ": " + response.body());
+        }
+    }
+
+    private static HttpRequest.Builder request(int port, String path) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)));
     }
 
     public long pid() {

@@ -9,7 +9,9 @@ enum Part {
     SINGLE(RabbitMq.NAME, JumpMq.NAME),
     TLS(RabbitMq.NAME, JumpMq.NAME),
     QUORUM(RabbitMq.NAME, JumpMq.NAME),
-    SCALE(Growth.SMALL, Growth.LARGE);
+    SCALE(Growth.SMALL, Growth.LARGE),
+    QUEUES(RabbitMq.NAME, JumpMq.NAME),
+    CONNECTIONS(RabbitMq.NAME, JumpMq.NAME);
 
     final String reference;
     final String subject;
@@ -25,7 +27,14 @@ enum Part {
             case TLS -> SingleNode.tls(recorder);
             case QUORUM -> Quorum.measure(recorder);
             case SCALE -> Growth.measure(recorder);
+            case QUEUES -> ManyQueues.measure(recorder);
+            case CONNECTIONS -> ManyConnections.measure(recorder);
         }
+    }
+
+    /** Whether it runs trials on new brokers, instead of loads on warm ones. */
+    boolean hasTrials() {
+        return this == QUEUES || this == CONNECTIONS;
     }
 
     boolean hasPeer() {

@@ -17,4 +17,7 @@ public interface Product {
      * @param configuration lines in the format of rabbitmq.conf, which both brokers read
      */
     ProcessBuilder node(Path directory, List<Ports> nodes, int number, String configuration) throws IOException;
+
+    /** How often a node has logged that another one is down. */
+    long timesDeclaredDown(Path directory, int number) throws IOException;
 }

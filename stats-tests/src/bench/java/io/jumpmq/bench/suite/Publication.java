@@ -29,7 +29,7 @@ final class Publication {
                 Table table = new Table(results, part.reference, part.subject);
                 String section = table.markdown() + new ThreadTable(results).markdown();
                 page = page.with(part.id(), section);
-                if (part.hasPeer()) {
+                if (part.hasPeer() && !part.hasTrials()) {
                     ratios.addAll(table.rows());
                 }
                 console.println("\n## " + part.id() + "\n\n" + section);
@@ -38,7 +38,9 @@ final class Publication {
         }
         if (!ratios.isEmpty()) {
             Files.writeString(Settings.output().resolve(CHART), Chart.svg(ratios));
-            page = page.with("chart", "![JumpMQ's ratio to RabbitMQ for each row below](" + CHART + ")\n");
+            page = page.with(
+                    "chart",
+                    "![JumpMQ's ratio to RabbitMQ for the rows of one node, TLS and quorum queues](" + CHART + ")\n");
         }
         Files.writeString(file, page.text());
     }

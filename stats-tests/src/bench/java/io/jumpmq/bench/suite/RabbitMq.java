@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -14,6 +15,8 @@ import java.util.stream.Stream;
  */
 record RabbitMq(Path home) implements Product {
     static final String NAME = "RabbitMQ";
+
+    private static final Pattern NODE_DOWN = Pattern.compile("node '?n\\d@localhost'? down");
 
     /** Erlang would otherwise start its port mapper as a daemon, which outlives the benchmark. */
     private static final String WITH_PORT_MAPPER = "epmd & exec \"$0\"";
@@ -65,5 +68,13 @@ record RabbitMq(Path home) implements Product {
         variables.put("RABBITMQ_MNESIA_BASE", directory.resolve(node).toString());
         variables.put("RABBITMQ_LOG_BASE", directory.toString());
         return command.directory(directory.toFile());
+    }
+
+    @Override
+    public long timesDeclaredDown(Path directory, int number) throws IOException {
+        return NODE_DOWN
+                .matcher(Files.readString(directory.resolve("n" + number + "@localhost.log")))
+                .results()
+                .count();
     }
 }

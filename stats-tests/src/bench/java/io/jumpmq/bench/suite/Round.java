@@ -46,14 +46,17 @@ record Round(int number, Recorder recorder) {
             return true;
         } catch (ExecutionException | TimeoutException e) {
             task.cancel(true);
-            // Ctrl-C also reaches the clients and brokers. Let the recorder close before their exit counts as a
-            // failure.
-            Thread.sleep(500);
-            Throwable cause = e.getCause() == null ? e : e.getCause();
-            recorder.add(
-                    new Outcome(number, subject, workload, Map.of()),
-                    cause + (cause.getCause() == null ? "" : ": " + cause.getCause()));
+            fail(subject, workload, e);
             return false;
         }
+    }
+
+    void fail(String subject, String workload, Exception failure) throws InterruptedException {
+        // Ctrl-C also reaches the clients and brokers. Let the recorder close before their exit counts as a failure.
+        Thread.sleep(500);
+        Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+        recorder.add(
+                new Outcome(number, subject, workload, Map.of()),
+                cause + (cause.getCause() == null ? "" : ": " + cause.getCause()));
     }
 }

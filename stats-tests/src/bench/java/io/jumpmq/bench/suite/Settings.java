@@ -2,7 +2,9 @@ package io.jumpmq.bench.suite;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The environment variables that {@code benchmarks.sh} documents and fills with defaults. */
 public final class Settings {
@@ -34,6 +36,41 @@ public final class Settings {
         return count("BACKLOG");
     }
 
+    static List<Integer> quorumQueues() {
+        return counts("QUORUM_QUEUES");
+    }
+
+    static List<Integer> classicQueues() {
+        return counts("CLASSIC_QUEUES");
+    }
+
+    static List<Integer> connections() {
+        return counts("CONNECTIONS");
+    }
+
+    /** How long imported queues stay idle. */
+    static Duration idle() {
+        return Duration.ofSeconds(count("IDLE"));
+    }
+
+    /** How long one step of a trial may take. */
+    static Duration stepLimit() {
+        return Duration.ofSeconds(count("LIMIT"));
+    }
+
+    /** The products of a trial. */
+    static List<Product> products() {
+        return words("BROKERS").map(Settings::product).toList();
+    }
+
+    private static Product product(String name) {
+        return switch (name) {
+            case RabbitMq.NAME -> new RabbitMq(rabbitMq());
+            case JumpMq.NAME -> JumpMq.current();
+            default -> throw new IllegalArgumentException("BROKERS may name RabbitMQ and JumpMQ, not '" + name + "'");
+        };
+    }
+
     static Path jumpMq() {
         return path("JUMPMQ");
     }
@@ -56,10 +93,22 @@ public final class Settings {
     }
 
     private static int count(String name) {
-        if (!text(name).matches("[1-9][0-9]{0,8}")) {
-            throw new IllegalArgumentException(name + " must be a positive number, not '" + text(name) + "'");
+        return count(name, text(name));
+    }
+
+    private static List<Integer> counts(String name) {
+        return words(name).map(word -> count(name, word)).toList();
+    }
+
+    private static int count(String name, String value) {
+        if (!value.matches("[1-9][0-9]{0,8}")) {
+            throw new IllegalArgumentException(name + " must be a positive number, not '" + value + "'");
         }
-        return Integer.parseInt(text(name));
+        return Integer.parseInt(value);
+    }
+
+    private static Stream<String> words(String name) {
+        return Commands.words(text(name)).stream().filter(word -> !word.isEmpty());
     }
 
     private static Path path(String name) {

@@ -58,6 +58,27 @@ class ReportTest {
     }
 
     @Test
+    void aTableShowsStepsOverTheLimitAndCountsOfZeroWithoutARatio() {
+        List<String> lines = List.of(
+                "# On a test machine.",
+                "1\tOld\tMany\tIMPORT=Infinity DECLARED_DOWN=0.000",
+                "1\tNew\tMany\tIMPORT=5.000 FAILOVER=2.000 DECLARED_DOWN=0.000",
+                "2\tOld\tMany\tIMPORT=Infinity DECLARED_DOWN=0.000",
+                "2\tNew\tMany\tIMPORT=6.000 FAILOVER=3.000 DECLARED_DOWN=1.000",
+                "3\tOld\tMany\tIMPORT=50.000 DECLARED_DOWN=0.000",
+                "3\tNew\tMany\tIMPORT=7.000 FAILOVER=Infinity DECLARED_DOWN=0.000");
+        Table many = new Table(Results.parse(lines), "Old", "New");
+
+        assertThat(many.results().lines()).isEqualTo(lines);
+        assertThat(many.rows()).isEmpty();
+        assertThat(many.markdown()).endsWith("""
+                | Many | import, s | over the limit | 6 |  |
+                |  | failover, s | not measured | 3 (worst: over the limit) |  |
+                |  | healthy nodes declared down | 0 | 0 (worst: 1) |  |
+                """);
+    }
+
+    @Test
     void aRegressionDependsOnTheFiguresDirection() {
         assertThat(table.regressions()).containsExactly("10 % worse: Small: per second");
     }

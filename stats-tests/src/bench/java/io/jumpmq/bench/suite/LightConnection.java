@@ -1,0 +1,84 @@
+package io.jumpmq.bench.suite;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.impl.AMQImpl;
+import com.rabbitmq.client.impl.Frame;
+import com.rabbitmq.client.impl.LongStringHelper;
+import com.rabbitmq.client.impl.Method;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.Map;
+import javax.net.SocketFactory;
+
+/** An AMQP 0-9-1 connection with one channel. It has no thread and no heartbeats, so that one process can hold thousands. */
+final class LightConnection {
+    private static final byte[] PROTOCOL_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
+    private static final int FRAME_BYTES = 131_072;
+    private static final int CHANNEL = 1;
+
+    private final Socket socket;
+
+    LightConnection(SocketFactory sockets, int port) throws IOException {
+        socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port);
+        try {
+            socket.setTcpNoDelay(true);
+            socket.setSoLinger(true, 0); // Otherwise closed sockets would keep most local ports for a minute.
+            logIn();
+            call(CHANNEL, new AMQImpl.Channel.Open(""), AMQP.Channel.OpenOk.class);
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    private void logIn() throws IOException {
+        socket.getOutputStream().write(PROTOCOL_HEADER);
+        expect(AMQP.Connection.Start.class);
+        Method credentials = new AMQImpl.Connection.StartOk(
+                Map.of(), "PLAIN", LongStringHelper.asLongString("\0guest\0guest"), "en_US");
+        call(0, credentials, AMQP.Connection.Tune.class);
+        send(0, new AMQImpl.Connection.TuneOk(CHANNEL, FRAME_BYTES, 0));
+        call(0, new AMQImpl.Connection.Open("/", "", false), AMQP.Connection.OpenOk.class);
+    }
+
+    /** Subscribes to a queue that stays empty. */
+    void consume(String queue) throws IOException {
+        call(CHANNEL, new AMQImpl.Basic.Qos(0, 10, false), AMQP.Basic.QosOk.class);
+        call(
+                CHANNEL,
+                new AMQImpl.Basic.Consume(0, queue, "", false, false, false, false, Map.of()),
+                AMQP.Basic.ConsumeOk.class);
+    }
+
+    private void call(int channel, Method request, Class<?> answer) throws IOException {
+        send(channel, request);
+        expect(answer);
+    }
+
+    private void send(int channel, Method method) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        method.toFrame(channel).writeTo(new DataOutputStream(bytes));
+        bytes.writeTo(socket.getOutputStream());
+    }
+
+    private void expect(Class<?> wanted) throws IOException {
+        Frame frame = Frame.readFrom(new DataInputStream(socket.getInputStream()), FRAME_BYTES);
+        Method method = AMQImpl.readMethodFrom(frame.getInputStream());
+        if (!wanted.isInstance(method)) {
+            throw new IOException("expected " + wanted.getSimpleName() + ", but received " + method);
+        }
+    }
+
+    /** Resets the socket, as a client that is killed does. */
+    void abort() {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            // TLS cannot send its last record to a node that was killed. The socket is closed anyway.
+        }
+    }
+}
