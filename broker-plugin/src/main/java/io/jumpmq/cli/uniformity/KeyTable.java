@@ -17,8 +17,8 @@ final class KeyTable {
     private static final int MAX_ROW_BYTES = 1 << 20;
     private static final long MAX_MESSAGES = 1_000_000_000_000_000L;
 
-    /** Spreadsheets and pandas write 50.0. In 1.000 and 1,000 the separator could mean two things, so they are refused. */
-    private static final Pattern COUNT = Pattern.compile("\\s*(\\d{1,15})([.,]00?)?\\s*");
+    /** Spreadsheets write 50.0 and 9.5E+04. In 1.000 and 1,000 the separator could mean two things, so they are refused. */
+    private static final Pattern COUNT = Pattern.compile("\\d{1,15}([.,]00?)?|\\d([.,]\\d{1,15})?[eE]\\+?(0?\\d|1[0-4])");
 
     private static final Pattern TOTAL = Pattern.compile("(?i)\\s*((grand )?total|sum)?:?\\s*");
 
@@ -97,12 +97,11 @@ final class KeyTable {
     }
 
     private long count(String cell) {
-        Matcher matcher = COUNT.matcher(cell);
-        if (!matcher.matches()) {
+        if (!COUNT.matcher(cell.strip()).matches()) {
             throw invalid("has the count '" + RingReport.label(shown(cell))
                     + "'; write a whole number without separators, or check --count-column and --header");
         }
-        return Long.parseLong(matcher.group(1));
+        return Math.round(Double.parseDouble(cell.replace(',', '.')));
     }
 
     private UsageException invalid(String problem) {

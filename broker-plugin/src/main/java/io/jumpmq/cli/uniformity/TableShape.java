@@ -70,15 +70,12 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
         return rows.get(0).stream().map(cell -> KeyTable.shown(cell).strip()).toList();
     }
 
-    /** Whether the first row has a usual title, or a text above numbers. */
+    /** Whether the first row has no number, and has a usual title or a text above numbers. */
     boolean hasHeader() {
-        return !keyColumns().isEmpty()
-                || !countColumns().isEmpty()
-                || columns(column -> isNumeric(column)
-                                && !titles().get(column).isEmpty()
-                                && !NUMBER.matcher(titles().get(column)).matches())
-                        .findAny()
-                        .isPresent();
+        List<String> titles = titles();
+        IntPredicate isAboveNumbers = column -> !titles.get(column).isEmpty() && numericShare(column) == 1;
+        return titles.stream().noneMatch(NUMBER.asMatchPredicate())
+                && (!keyColumns().isEmpty() || !countColumns().isEmpty() || columns(isAboveNumbers).findAny().isPresent());
     }
 
     List<Integer> keyColumns() {
@@ -97,9 +94,9 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
                 .toList();
     }
 
-    /** Whether a column has numbers, and another has a different value in each row. */
+    /** Whether a column has mostly numbers, and another has a different value in each row. */
     boolean mayHaveCounts() {
-        return columns(this::isNumeric)
+        return columns(column -> numericShare(column) > 0.5)
                 .anyMatch(counts -> columns(keys -> keys != counts)
                         .anyMatch(keys -> rows.stream()
                                         .map(row -> row.get(keys))
@@ -108,11 +105,9 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
                                 == rows.size()));
     }
 
-    private boolean isNumeric(int column) {
-        return rows.size() > 1
-                && rows.stream()
-                        .skip(1)
-                        .allMatch(row -> NUMBER.matcher(row.get(column)).matches());
+    /** Of the rows below the first. */
+    private double numericShare(int column) {
+        return rows.stream().skip(1).mapToInt(row -> NUMBER.matcher(row.get(column)).matches() ? 1 : 0).average().orElse(0);
     }
 
     private List<Integer> titled(Pattern pattern) {

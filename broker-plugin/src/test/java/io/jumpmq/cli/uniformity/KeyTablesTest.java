@@ -34,7 +34,7 @@ class KeyTablesTest {
             `messages\tcustomer~90\ta b~10\tsüd`                    ! ``
             `     90 a b~     10 süd`                               ! ``
             Export,,~,,~key,count,~a b,90.0,~,,~süd, 10,~Total,100, ! ``
-            key,count~a b,50~süd,10~a b,40~idle,0                   ! ``
+            key,count~a b,5E1~süd,10~a b,40~idle,0                   ! ``
             a b,90~süd,10                                           ! --count-column 2
             a b 90~süd 10                                           ! --count-column 2
             id,Kunde,Anzahl~1,a b,90~2,süd,10                       ! --column kunde --count-column Anzahl
@@ -62,6 +62,7 @@ class KeyTablesTest {
     @CsvSource(delimiter = '!', quoteCharacter = '`', textBlock = """
             a,90~b,10                    ! --count-column N
             90 a~10 b                    ! --count-column N
+            A,B~x,y~a,9~b,1~c,1          ! --count-column N
             customer,orders~a,90~b,10    ! --count-column with one of 1 ('customer'), 2 ('orders')
             id,customer,count~1,a,9~2,b,1! --column with one of
             key,count~a,1.000~b,1        ! line 2 has the count '1.000'
@@ -77,7 +78,7 @@ class KeyTablesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"eu,1~eu,2~eu,2", "Doe, Jo~Roe, Al", "key~a~b", "a~\"b,c\"~d"})
+    @ValueSource(strings = {"eu,1~eu,2~eu,2", "key,1~key,2~key,3", "Doe, Jo~Roe, Al", "key~a~b", "a~\"b,c\"~d"})
     void aListThatMayBeATableIsReadAsBeforeWithANote(String list) {
         assertThat(byMessage(list, "").out())
                 .isNotEmpty()
