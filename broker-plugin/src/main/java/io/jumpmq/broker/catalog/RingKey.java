@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog;
 
+import java.util.stream.Stream;
+import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -75,11 +77,20 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
 
     /** Whether a change takes the key from its queue. Without a hash, any key that the queue loses may be this one. */
     public boolean mayLeave(RingChange<RingMember> change) {
+        return mayLeave(hash, this::leadsHere, change);
+    }
+
+    /**
+     * The same for a ring with any kind of destination.
+     *
+     * @param leadsHere whether a destination leads to the key's queue
+     */
+    public static <D> boolean mayLeave(OptionalLong hash, Predicate<D> leadsHere, RingChange<D> change) {
         if (hash.isEmpty()) {
-            return change.movement().flows().stream().anyMatch(flow -> leadsHere(flow.from()));
+            return change.movement().flows().stream().flatMap(flow -> Stream.ofNullable(flow.from())).anyMatch(leadsHere);
         }
-        RingMember before = change.before().destinationOf(hash.getAsLong());
-        return leadsHere(before) && !Objects.equals(before, change.after().destinationOf(hash.getAsLong()));
+        D before = change.before().destinationOf(hash.getAsLong());
+        return before != null && leadsHere.test(before) && !before.equals(change.after().destinationOf(hash.getAsLong()));
     }
 
     /** Whether a change certainly gives the key to no other destination than before, or to its own queue. */

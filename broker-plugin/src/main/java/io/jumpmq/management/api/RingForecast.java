@@ -1,5 +1,6 @@
 package io.jumpmq.management.api;
 
+import io.jumpmq.broker.catalog.RingKey;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -138,15 +139,7 @@ public final class RingForecast<D> {
 
     private boolean mayLeave(OptionalLong hash, JsonNode routes) {
         Set<JsonNode> routeNames = routes.valueStream().collect(Collectors.toSet());
-        Predicate<D> leadsHere = destination ->
-                routeNames.contains(destinations.apply(destination).path("destination"));
-        if (hash.isEmpty()) {
-            return change.movement().flows().stream()
-                    .flatMap(flow -> Stream.ofNullable(flow.from()))
-                    .anyMatch(leadsHere);
-        }
-        return !Objects.equals(
-                change.before().destinationOf(hash.getAsLong()), change.after().destinationOf(hash.getAsLong()));
+        return RingKey.mayLeave(hash, destination -> routeNames.contains(destinations.apply(destination).path("destination")), change);
     }
 
     /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */

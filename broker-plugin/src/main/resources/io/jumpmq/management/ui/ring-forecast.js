@@ -20,18 +20,23 @@ export function withMessages(change) {
     return share === null ? "" : `, with about ${percent(share)} of the messages`;
 }
 
-/** The minimum, the share of messages, the hot and paused keys that move, the warnings, and an ordered ring's wait. */
-export function forecast(preview) {
+/** The broker's warnings about a change. */
+export function warnings(preview) {
+    return preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`));
+}
+
+/** The minimum, the warnings, the share of messages, the hot and paused keys that move, and an ordered ring's wait. */
+export function forecast(preview, { listsWarnings = true } = {}) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(
         "div",
         null,
-        h("p", null, `The minimum for these shares is ${percent(preview.moved_minimum)}.`),
+        h("p", null, "Minimum for these shares: ", h("b", { class: "whole" }, percent(preview.moved_minimum))),
+        listsWarnings && warnings(preview),
         share !== null &&
             h("p", null, "The keys that move carry about ", h("b", { class: "whole" }, percent(share)), " of the messages."),
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),
         keys.length > ROWS && h("p", { class: "muted" }, `And ${keys.length - ROWS} more.`),
-        preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`)),
         pauseWarning(preview),
         incomplete(preview.unanswered_nodes),
         preview.wait !== null && waitEstimate(preview.wait),
