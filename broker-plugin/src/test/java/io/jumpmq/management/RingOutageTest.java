@@ -133,11 +133,11 @@ class RingOutageTest {
         }
 
         @Test
-        void commandsWarnOfNothing() {
+        void commandsWarnOfNoOutage() {
             assertThat(run("ring show orders").out())
                     .containsPattern("q2 +n2 +running +\\d+ +3 +1\n")
-                    .contains("4,000 routed, 0 unroutable", "hot key       vip: 50.0%")
-                    .doesNotContain("WARNING", "DOWN", "incomplete");
+                    .contains("4,000 routed, 0 unroutable", "hot key       vip: 50.0%", "the load is uneven: q2")
+                    .doesNotContain("\nWARNING", "DOWN", "incomplete");
             assertThat(run("ring preview orders spare=4").err()).isEmpty();
             assertThat(run("ring check orders").code()).isZero();
         }

@@ -1,7 +1,5 @@
 package io.jumpmq.broker.catalog;
 
-import java.util.stream.Stream;
-import java.util.function.Predicate;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -19,7 +17,9 @@ import java.util.HashSet;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,10 +87,14 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
      */
     public static <D> boolean mayLeave(OptionalLong hash, Predicate<D> leadsHere, RingChange<D> change) {
         if (hash.isEmpty()) {
-            return change.movement().flows().stream().flatMap(flow -> Stream.ofNullable(flow.from())).anyMatch(leadsHere);
+            return change.movement().flows().stream()
+                    .flatMap(flow -> Stream.ofNullable(flow.from()))
+                    .anyMatch(leadsHere);
         }
         D before = change.before().destinationOf(hash.getAsLong());
-        return before != null && leadsHere.test(before) && !before.equals(change.after().destinationOf(hash.getAsLong()));
+        return before != null
+                && leadsHere.test(before)
+                && !before.equals(change.after().destinationOf(hash.getAsLong()));
     }
 
     /** Whether a change certainly gives the key to no other destination than before, or to its own queue. */

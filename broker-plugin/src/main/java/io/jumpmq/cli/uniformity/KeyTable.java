@@ -7,7 +7,6 @@ import io.jumpmq.cli.common.Keys;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.ring.RingReport;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads the keys and counts of a table, line by line. Each character of a line stands for one byte. */
@@ -18,7 +17,8 @@ final class KeyTable {
     private static final long MAX_MESSAGES = 1_000_000_000_000_000L;
 
     /** Spreadsheets write 50.0 and 9.5E+04. In 1.000 and 1,000 the separator could mean two things, so they are refused. */
-    private static final Pattern COUNT = Pattern.compile("\\d{1,15}([.,]00?)?|\\d([.,]\\d{1,15})?[eE]\\+?(0?\\d|1[0-4])");
+    private static final Pattern COUNT =
+            Pattern.compile("\\d{1,15}([.,]00?)?|\\d([.,]\\d{1,15})?[eE]\\+?(0?\\d|1[0-4])");
 
     private static final Pattern TOTAL = Pattern.compile("(?i)\\s*((grand )?total|sum)?:?\\s*");
 

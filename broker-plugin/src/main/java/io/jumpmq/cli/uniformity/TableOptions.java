@@ -68,9 +68,11 @@ final class TableOptions {
             noteDoubts(shape, filled, judgesLoad, console);
             return null;
         }
-        boolean isAboveQuotes = isQuoted && shape.width() == 1 && !QUOTED.matcher(filled.get(0)).matches();
- boolean hasHeader =
-                header != null ? header : !isUniq && (shape.hasHeader() || isAboveQuotes || isTitle(column) || isTitle(countColumn));
+        boolean isAboveQuotes =
+                isQuoted && shape.width() == 1 && !QUOTED.matcher(filled.get(0)).matches();
+        boolean hasHeader = header != null
+                ? header
+                : !isUniq && (shape.hasHeader() || isAboveQuotes || isTitle(column) || isTitle(countColumn));
         int counts = isUniq && countColumn == null ? 0 : countColumn(shape, hasHeader);
         KeyTable.Layout layout = new KeyTable.Layout(shape, hasHeader, keyColumn(shape, hasHeader, counts), counts);
         console.complain(describe(layout));

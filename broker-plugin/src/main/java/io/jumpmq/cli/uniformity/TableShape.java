@@ -75,7 +75,9 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
         List<String> titles = titles();
         IntPredicate isAboveNumbers = column -> !titles.get(column).isEmpty() && numericShare(column) == 1;
         return titles.stream().noneMatch(NUMBER.asMatchPredicate())
-                && (!keyColumns().isEmpty() || !countColumns().isEmpty() || columns(isAboveNumbers).findAny().isPresent());
+                && (!keyColumns().isEmpty()
+                        || !countColumns().isEmpty()
+                        || columns(isAboveNumbers).findAny().isPresent());
     }
 
     List<Integer> keyColumns() {
@@ -107,7 +109,11 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
 
     /** Of the rows below the first. */
     private double numericShare(int column) {
-        return rows.stream().skip(1).mapToInt(row -> NUMBER.matcher(row.get(column)).matches() ? 1 : 0).average().orElse(0);
+        return rows.stream()
+                .skip(1)
+                .mapToInt(row -> NUMBER.matcher(row.get(column)).matches() ? 1 : 0)
+                .average()
+                .orElse(0);
     }
 
     private List<Integer> titled(Pattern pattern) {

@@ -1,9 +1,9 @@
 package io.jumpmq.management.api;
 
-import io.jumpmq.broker.catalog.RingKey;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.RingKey;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingChange;
@@ -18,9 +18,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,7 +137,11 @@ public final class RingForecast<D> {
 
     private boolean mayLeave(OptionalLong hash, JsonNode routes) {
         Set<JsonNode> routeNames = routes.valueStream().collect(Collectors.toSet());
-        return RingKey.mayLeave(hash, destination -> routeNames.contains(destinations.apply(destination).path("destination")), change);
+        return RingKey.mayLeave(
+                hash,
+                destination ->
+                        routeNames.contains(destinations.apply(destination).path("destination")),
+                change);
     }
 
     /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */

@@ -51,7 +51,8 @@ class KeyTablesTest {
 
     @Test
     void quotesAreRemovedFromOneColumn() {
- assertThat(byMessage("customer~" + "\"a\"~".repeat(9), "").out()).isEqualTo(byMessage("a~".repeat(9), "").out());
+        assertThat(byMessage("customer~" + "\"a\"~".repeat(9), "").out())
+                .isEqualTo(byMessage("a~".repeat(9), "").out());
         assertThat(byMessage("\"customer\"~" + "\"a,\"\"b\"~".repeat(9), "--header")
                         .out())
                 .isEqualTo(byMessage("a,\"b~".repeat(9), "--plain").out());
