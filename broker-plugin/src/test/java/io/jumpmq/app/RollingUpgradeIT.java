@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import java.net.http.HttpResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -24,6 +25,7 @@ class RollingUpgradeIT {
     /** A ring without load, whose weights change after each step. */
     private static final String CHANGING = "rings/%2F/changing";
 
+    private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
     private static final int KEYS = 20;
 
     private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
@@ -39,6 +41,7 @@ class RollingUpgradeIT {
 
     @Test
     void noConfirmedMessageIsLostAndAllNodesRouteAlike(@TempDir Path folder) throws Exception {
+        ServerJar.command(List.of()); // Prepares this build now, so that no node stays down for it.
         NodeProcess.startThree(folder, processes, release);
         List<NodeProcess> nodes = List.copyOf(processes);
         assertThat(nodes.get(0).get("overview").path("product_version").asText())
@@ -58,16 +61,25 @@ class RollingUpgradeIT {
             node.use(null).start().awaitReady();
         }
         awaitService(nodes.get(0), loads);
+        assertRouterIsProtected(nodes.get(0), router);
         router.stop();
         router.use(null).startAsRouter(nodes.get(0)).awaitReady();
         awaitService(router, loads);
 
-        String elastic = "{\"durable\": true, \"arguments\": {\"x-queue-type\": \"elastic\"}}";
         NodeProcess.await(
-                "the upgrade is complete", () -> nodes.get(0).status("PUT", "queues/%2F/elastic", elastic) / 100 == 2);
+                "the upgrade is complete", () -> nodes.get(0).status("PUT", "queues/%2F/elastic", ELASTIC) / 100 == 2);
         for (ClusterLoad load : loads) {
             load.check();
         }
+    }
+
+    /** All nodes are upgraded, but the router could not read an elastic queue. */
+    private static void assertRouterIsProtected(NodeProcess node, NodeProcess router) {
+        NodeProcess.await("a refusal that names the router", () -> {
+            HttpResponse<String> answer = node.ask("PUT", "queues/%2F/elastic", ELASTIC);
+            assertThat(answer == null || answer.statusCode() / 100 != 2).as("the queue is refused").isTrue();
+            return answer != null && answer.body().contains("router '" + router.name + "'");
+        });
     }
 
     /** Declares a ring with a queue for each node and the router to consume, each led by another node. */

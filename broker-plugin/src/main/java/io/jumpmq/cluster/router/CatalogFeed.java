@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.router;
 
+import io.netty.buffer.Unpooled;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
@@ -84,12 +85,15 @@ public final class CatalogFeed implements CatalogRecorder {
         return routeChanges;
     }
 
-    /** Writes what a router at an index lacks: entries if they are still kept, else a snapshot. */
-    void writeSince(ByteBuf out, long routerIndex, Supplier<List<Change>> snapshot) {
+    /** Writes what a router at an index lacks: entries if they are still kept and it can read them, else a snapshot. */
+    void writeSince(ByteBuf out, long routerIndex, boolean isOlder, Supplier<List<Change>> snapshot) {
         ArrayDeque<byte[]> missing = new ArrayDeque<>();
         long from = index;
         for (Iterator<Kept> newestFirst = history.descendingIterator(); from > routerIndex && newestFirst.hasNext(); ) {
             Kept entry = newestFirst.next();
+            if (isOlder && !LogEntry.read(Unpooled.wrappedBuffer(entry.encoded)).suitsOlderRouters()) {
+                break;
+            }
             missing.addFirst(entry.encoded);
             from = entry.previous;
         }

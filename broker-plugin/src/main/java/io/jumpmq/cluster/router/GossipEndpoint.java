@@ -1,5 +1,7 @@
 package io.jumpmq.cluster.router;
 
+import java.util.Optional;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
@@ -37,14 +39,19 @@ final class GossipEndpoint implements GossipOutput {
     private static final long LOG_STREAM = 0;
     private static final long LEAVE_MILLIS = 1_000;
 
-    /** Stands for an entry that does not fit a datagram. */
-    private static final byte[] TOO_LARGE = {};
+    /** Stands for an entry that routers must fetch from a node, such as one that does not fit a datagram. */
+    private static final byte[] FETCH = {};
 
     private final Loop loop;
     private final GossipSocket socket;
     private final Gossip gossip;
     private final EveryTopic entries;
     private final boolean isNode;
+    private final String version;
+
+    /** The names of the {@link OlderRouters} that are up, by gossip id. */
+    private final Map<Long, String> olderRouters = new LinkedHashMap<>();
+
 
     /** The routers that have not left, including those that are down. Any thread may read. */
     private final Map<NodeId, Member> routers = new ConcurrentHashMap<>();
@@ -59,6 +66,7 @@ final class GossipEndpoint implements GossipOutput {
     GossipEndpoint(RouterWiring wiring, UUID cluster, @Nullable String region, EveryTopic.Handler handler) {
         loop = wiring.loop();
         isNode = region == null;
+        version = wiring.self().version();
         socket = new GossipSocket(loop, this::receive);
         Address address = new Address(wiring.self().host(), wiring.self().port());
         RouterIdentity identity = new RouterIdentity(
@@ -114,13 +122,15 @@ final class GossipEndpoint implements GossipOutput {
     /** Spreads an entry, unless it is known here. Members that do not get it fetch it from a node. */
     void publish(LogEntry entry) {
         byte[] payload = entry.encode();
+        boolean mustBeFetched =
+                payload.length > Gossip.MAX_PAYLOAD_BYTES || (olderRouter().isPresent() && !entry.suitsOlderRouters());
         if (entries.head(LOG_STREAM) < entry.index() - 1) {
             skipTo(entry.index() - 1);
         }
         if (!entries.publish(
                 LOG_STREAM,
                 entry.index(),
-                payload.length > Gossip.MAX_PAYLOAD_BYTES ? TOO_LARGE : payload,
+                mustBeFetched ? FETCH : payload,
                 loop.nowMillis())) {
             skipTo(entry.index());
         }
@@ -165,6 +175,11 @@ final class GossipEndpoint implements GossipOutput {
         if (router != null && member.state() != Member.State.LEFT) {
             routers.put(router.id(), member);
         }
+        if (router != null && member.isUp() && isOlder(member)) {
+            olderRouters.put(member.id(), router.name());
+        } else {
+            olderRouters.remove(member.id());
+        }
         if (router != null && isNode) {
             String state = member.state() == Member.State.LEFT
                     ? "stopped"
@@ -188,6 +203,17 @@ final class GossipEndpoint implements GossipOutput {
                 .toList();
         return RouterListing.withoutReplaced(known, router -> router.member().name(), MemberState::isReachable)
                 .toList();
+    }
+
+    /** Whether a router is one of the {@link OlderRouters}. Builds between two releases carry the earlier version. */
+    boolean isOlder(Member member) {
+        RouterIdentity router = RouterIdentity.of(member);
+        return router != null && router.version().equals("0.2.0") && !router.version().equals(version);
+    }
+
+    /** The name of an older router that is up. On the loop. */
+    Optional<String> olderRouter() {
+        return olderRouters.values().stream().findFirst();
     }
 
     private static MemberState stateOf(Member member) {

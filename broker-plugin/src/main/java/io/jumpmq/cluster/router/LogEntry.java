@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.router;
 
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.Change;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -15,6 +16,10 @@ record LogEntry(long previous, long index, List<Change> changes) {
     /** Routers decide no entry of the log, so they need none of the records that track it. */
     static boolean isForRouters(Change change) {
         return !(change instanceof Change.LogApplied || change instanceof Change.RequestDecided);
+    }
+
+    boolean suitsOlderRouters() {
+        return changes.stream().allMatch(OlderRouters::reads);
     }
 
     byte[] encode() {

@@ -1,5 +1,8 @@
 package io.jumpmq.cluster.router;
 
+import java.util.Optional;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
@@ -17,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A node's end of one router's {@link Uplink}. It runs the router's commands as it runs those of its own clients. */
 final class UplinkHost implements LaneHandler {
+    /** A router connects again at once, so its refusal is delayed. */
+    private static final long REFUSAL_MILLIS = 1_000;
+
     private final RouterHost host;
     private final Broker broker;
     private final CatalogFeed feed;
@@ -25,6 +31,10 @@ final class UplinkHost implements LaneHandler {
     private final Fragments fragments = new Fragments(UplinkCodec.MAX_BYTES);
     private @Nullable Lane lane;
     private @Nullable Member router;
+    private boolean isOlder;
+
+    /** Whether an older router cannot follow the catalog, and the lane is about to close. */
+    private boolean isRefused;
 
     /** The router has the log up to here once it has read all responses. */
     private long sentIndex;
@@ -55,6 +65,7 @@ final class UplinkHost implements LaneHandler {
         switch (kind) {
             case UplinkCodec.HELLO -> {
                 router = UplinkCodec.MEMBER.read(in);
+                isOlder = host.endpoint().isOlder(router);
                 host.endpoint().learn(List.of(router));
                 respond(
                         id,
@@ -84,8 +95,7 @@ final class UplinkHost implements LaneHandler {
     }
 
     private void propose(long id, boolean isEach, String user, boolean awaited, List<Command> commands) {
-        Receiver<List<Outcome>> answer =
-                outcomes -> respond(id, out -> Wire.writeList(out, outcomes, UplinkCodec::writeOutcome));
+        Receiver<List<Outcome>> answer = outcomes -> respond(id, out -> Wire.writeList(out, outcomes, this::write));
         if (isEach) {
             broker.commands().submitEach(loop, commands, user, awaited, answer);
         } else {
@@ -93,19 +103,42 @@ final class UplinkHost implements LaneHandler {
         }
     }
 
+    private void write(ByteBuf out, Outcome outcome) {
+        UplinkCodec.writeOutcome(
+                out, isOlder && outcome.failure() == null ? new Outcome.Committed(readable(outcome.changes())) : outcome);
+    }
+
+    /** The changes that an older router gets. It is refused if it lacks a feature that they use. */
+    private List<Change> readable(List<Change> changes) {
+        Optional<String> feature = OlderRouters.unsupportedIn(changes);
+        if (feature.isPresent() && !isRefused) {
+            isRefused = true;
+            String reason = "the cluster uses " + feature.get() + ", which this router's release lacks: upgrade the router";
+            loop.schedule(() -> close(reason), REFUSAL_MILLIS);
+        }
+        return changes.stream().filter(OlderRouters::reads).toList();
+    }
+
+    private List<Change> snapshot() {
+        List<Change> all = broker.commands().snapshot();
+        return isOlder ? readable(all) : all;
+    }
+
     /** A node without a leader may be missing entries, so it sends the router to another. */
     private void respond(long id, Consumer<ByteBuf> content) {
-        if (lane == null) {
+        if (lane == null || isRefused) {
             return;
         } else if (broker.commands().isCutOff() || !feed.isWhole()) {
             close("the node has no quorum, or is still starting");
             return;
         }
         ByteBuf out = Fragments.newMessage().writeLong(id);
-        feed.writeSince(out, sentIndex, broker.commands()::snapshot);
+        feed.writeSince(out, sentIndex, isOlder, this::snapshot);
         sentIndex = Math.max(sentIndex, feed.index());
         content.accept(out);
-        if (out.readableBytes() > UplinkCodec.MAX_BYTES) {
+        if (isRefused) {
+            out.release();
+        } else if (out.readableBytes() > UplinkCodec.MAX_BYTES) {
             close("the catalog exceeds the " + UplinkCodec.MAX_BYTES + " bytes that a router can load");
         } else {
             Fragments.send(lane, out);

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog.decision;
 
+import io.jumpmq.broker.catalog.MemberWeight;
+import java.util.List;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
@@ -48,12 +50,16 @@ public final class ElasticUpgrade {
                     "elastic queues are not supported by all nodes of the cluster: finish the upgrade first");
         }
         if (command instanceof Command.SetMemberWeights set
-                && set.weights().stream().anyMatch(one -> Weights.isFraction(one.weight()))
+                && hasFraction(set.weights())
                 && !catalog.cluster().allKnow(FRACTIONS)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "weights below 1 are not supported by all nodes of the cluster: finish the upgrade first");
         }
+    }
+
+    static boolean hasFraction(List<MemberWeight> weights) {
+        return weights.stream().anyMatch(one -> Weights.isFraction(one.weight()));
     }
 
     private static boolean namesType(Command command) {

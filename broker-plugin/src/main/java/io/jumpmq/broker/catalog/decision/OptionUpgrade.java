@@ -78,7 +78,7 @@ public final class OptionUpgrade {
         return Balance.AUTO.text().equals(String.valueOf(arguments.get("x-balance")));
     }
 
-    private static boolean isAuto(Policy policy) {
+    static boolean isAuto(Policy policy) {
         return Balance.AUTO.text().equals(policy.definition().get("balance"));
     }
 

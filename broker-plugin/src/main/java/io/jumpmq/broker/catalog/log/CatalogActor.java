@@ -1,5 +1,9 @@
 package io.jumpmq.broker.catalog.log;
 
+import org.jspecify.annotations.Nullable;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
+import java.util.function.Supplier;
+import java.util.Optional;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
@@ -53,6 +57,8 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     private volatile int groupSize = ReplicaSet.DEFAULT_SIZE;
 
+    private volatile Supplier<Optional<String>> olderRouter = Optional::empty;
+
     /** Changes are being made; when it stays so, the catalog is half changed, and nothing may build on it. */
     private boolean applying;
 
@@ -79,6 +85,11 @@ public final class CatalogActor implements CatalogLog.Machine {
     /** Sets how many replicas a quorum queue gets that is declared on this node, unless an argument gives a number. */
     public void replicateQueues(int size) {
         groupSize = Math.min(size, ClusterRecord.MAX_MEMBERS);
+    }
+
+    /** Refuses the commands that {@link OlderRouters} cannot follow, while the supplier names one that is running. */
+    public void protectRouters(Supplier<Optional<String>> older) {
+        olderRouter = older;
     }
 
     /** Whether this node is cut off from its cluster, so that bindings may exist which it does not know. Any thread. */
@@ -258,7 +269,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         }
         // Also with no-wait: a later answer on the same connection tells the client that the change is made.
         Scope scope = isAwaitedByAll(asked.user, asked.awaited) ? Scope.ALL : Scope.PROPAGATION;
-        if (count <= 1 || scope == Scope.ALL) {
+        if (count <= 1 || scope == Scope.ALL || olderRouter.get().isPresent()) {
             propose(asked.first(), scope);
             return;
         }
@@ -310,10 +321,27 @@ public final class CatalogActor implements CatalogLog.Machine {
     private void propose(Request request, Scope byDefault) {
         carryOut(request.commands, request, () -> {
             AwaitArgument await = new AwaitArgument(request.commands, byDefault);
-            log.propose(
-                    batch(await.commands(), request.user, request.awaited),
-                    afterApplying(outcome -> onAnsweredHere(request, await.scope(), outcome)));
+            CatalogLog.Batch batch = batch(await.commands(), request.user, request.awaited);
+            CatalogLog.Outcome refusal = refusalForRouters(batch.commands());
+            if (refusal == null) {
+                log.propose(batch, afterApplying(outcome -> onAnsweredHere(request, await.scope(), outcome)));
+            } else {
+                request.tell(refusal);
+            }
         });
+    }
+
+    private CatalogLog.@Nullable Outcome refusalForRouters(List<Command> commands) {
+        Optional<String> router = olderRouter.get();
+        for (int i = 0; router.isPresent() && i < commands.size(); i++) {
+            Optional<String> feature = OlderRouters.introducedBy(commands.get(i), catalog);
+            if (feature.isPresent()) {
+                String text = feature.get() + " is not supported by router '" + router.get()
+                        + "', which runs an older release: finish the upgrade first";
+                return new CatalogLog.Outcome.Refused(i, new AmqpException(ReplyCode.PRECONDITION_FAILED, text));
+            }
+        }
+        return null;
     }
 
     /**

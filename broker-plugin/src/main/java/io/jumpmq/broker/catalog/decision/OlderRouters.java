@@ -1,0 +1,65 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.value.AmqpException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a router of release 0.2.0 can read of the catalog. Routers are not members, so the catalog version does not wait
+ * for them. A node omits the newer records that routing does not need, and refuses to propose the others.
+ */
+public final class OlderRouters {
+    /** The highest tag in {@link ChangeCodec} that release 0.2.0 knows. */
+    private static final int LAST_TAG = 72;
+
+    private OlderRouters() {}
+
+    /** Whether such a router must get a snapshot without this record instead. A snapshot lists drains one by one. */
+    public static boolean omits(Change change) {
+        return change instanceof Change.DrainsBegun
+                || change instanceof Change.DrainsEnded
+                || change instanceof Change.OrderLost
+                || change instanceof Change.ShovelSet
+                || change instanceof Change.ShovelDeleted;
+    }
+
+    /** Whether such a router can apply a change. */
+    public static boolean reads(Change change) {
+        return !omits(change) && unsupported(change) == null;
+    }
+
+    /** The first feature in these changes that keeps such a router from following the catalog. */
+    public static Optional<String> unsupportedIn(List<Change> changes) {
+        return changes.stream().map(OlderRouters::unsupported).filter(Objects::nonNull).findFirst();
+    }
+
+    /** The feature by which a command would cut such a router off. Empty if the catalog has already done that. */
+    public static Optional<String> introducedBy(Command command, Catalog catalog) {
+        try {
+            return unsupportedIn(Decisions.decide(catalog, command))
+                    .filter(feature -> unsupportedIn(catalog.snapshot()).isEmpty());
+        } catch (AmqpException e) {
+            return Optional.empty(); // The cluster's decision reports it, unless an earlier command removes the cause.
+        }
+    }
+
+    private static @Nullable String unsupported(Change change) {
+        if (change instanceof Change.QueueDeclared queue) {
+            return ElasticType.isNamedIn(queue.arguments()) ? "the queue type elastic" : null;
+        } else if (change instanceof Change.PolicySet set) {
+            return OptionUpgrade.isAuto(set.policy()) ? "a policy with the balance auto" : null;
+        } else if (change instanceof Change.MemberWeightsSet set) {
+            return ElasticUpgrade.hasFraction(set.weights()) ? "a weight below 1" : null;
+        }
+        return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= LAST_TAG
+                ? null
+                : "the catalog record " + change.getClass().getSimpleName();
+    }
+}
