@@ -1,11 +1,11 @@
 package io.jumpmq.app;
 
-import java.net.http.HttpResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,9 @@ class RollingUpgradeIT {
     private static void assertRouterIsProtected(NodeProcess node, NodeProcess router) {
         NodeProcess.await("a refusal that names the router", () -> {
             HttpResponse<String> answer = node.ask("PUT", "queues/%2F/elastic", ELASTIC);
-            assertThat(answer == null || answer.statusCode() / 100 != 2).as("the queue is refused").isTrue();
+            assertThat(answer == null || answer.statusCode() / 100 != 2)
+                    .as("the queue is refused")
+                    .isTrue();
             return answer != null && answer.body().contains("router '" + router.name + "'");
         });
     }

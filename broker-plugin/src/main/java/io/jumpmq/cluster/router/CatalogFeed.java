@@ -1,11 +1,11 @@
 package io.jumpmq.cluster.router;
 
-import io.netty.buffer.Unpooled;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,8 +1,7 @@
 package io.jumpmq.cluster.router;
 
-import java.util.Optional;
-import io.jumpmq.broker.catalog.decision.OlderRouters;
 import com.dynatrace.hash4j.hashing.Hashing;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +51,6 @@ final class GossipEndpoint implements GossipOutput {
 
     /** The names of the {@link OlderRouters} that are up, by gossip id. */
     private final Map<Long, String> olderRouters = new LinkedHashMap<>();
-
 
     /** The routers that have not left, including those that are down. Any thread may read. */
     private final Map<NodeId, Member> routers = new ConcurrentHashMap<>();
@@ -127,11 +126,7 @@ final class GossipEndpoint implements GossipOutput {
         if (entries.head(LOG_STREAM) < entry.index() - 1) {
             skipTo(entry.index() - 1);
         }
-        if (!entries.publish(
-                LOG_STREAM,
-                entry.index(),
-                mustBeFetched ? FETCH : payload,
-                loop.nowMillis())) {
+        if (!entries.publish(LOG_STREAM, entry.index(), mustBeFetched ? FETCH : payload, loop.nowMillis())) {
             skipTo(entry.index());
         }
         if (isNode) { // Without the batching delay: the client that made the change may use a router next.
@@ -208,7 +203,9 @@ final class GossipEndpoint implements GossipOutput {
     /** Whether a router is one of the {@link OlderRouters}. Builds between two releases carry the earlier version. */
     boolean isOlder(Member member) {
         RouterIdentity router = RouterIdentity.of(member);
-        return router != null && router.version().equals("0.2.0") && !router.version().equals(version);
+        return router != null
+                && router.version().equals("0.2.0")
+                && !router.version().equals(version);
     }
 
     /** The name of an older router that is up. On the loop. */

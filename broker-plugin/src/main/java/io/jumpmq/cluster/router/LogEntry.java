@@ -1,7 +1,7 @@
 package io.jumpmq.cluster.router;
 
-import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

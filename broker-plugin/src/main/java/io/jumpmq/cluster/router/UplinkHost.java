@@ -1,10 +1,9 @@
 package io.jumpmq.cluster.router;
 
-import java.util.Optional;
-import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -15,6 +14,7 @@ import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.gossip.Member;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -105,7 +105,8 @@ final class UplinkHost implements LaneHandler {
 
     private void write(ByteBuf out, Outcome outcome) {
         UplinkCodec.writeOutcome(
-                out, isOlder && outcome.failure() == null ? new Outcome.Committed(readable(outcome.changes())) : outcome);
+                out,
+                isOlder && outcome.failure() == null ? new Outcome.Committed(readable(outcome.changes())) : outcome);
     }
 
     /** The changes that an older router gets. It is refused if it lacks a feature that they use. */
@@ -113,7 +114,8 @@ final class UplinkHost implements LaneHandler {
         Optional<String> feature = OlderRouters.unsupportedIn(changes);
         if (feature.isPresent() && !isRefused) {
             isRefused = true;
-            String reason = "the cluster uses " + feature.get() + ", which this router's release lacks: upgrade the router";
+            String reason =
+                    "the cluster uses " + feature.get() + ", which this router's release lacks: upgrade the router";
             loop.schedule(() -> close(reason), REFUSAL_MILLIS);
         }
         return changes.stream().filter(OlderRouters::reads).toList();

@@ -1,12 +1,11 @@
 package io.jumpmq.broker.catalog.decision;
 
-import io.jumpmq.broker.catalog.MemberWeight;
-import java.util.List;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticArguments;
 import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -14,6 +13,7 @@ import io.jumpmq.broker.queue.settings.Weights;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.Collections;
+import java.util.List;
 
 /**
  * Keeps elastic queues and older nodes out of one cluster. An older node takes {@code x-elastic} for an unknown argument and declares a

@@ -37,7 +37,10 @@ public final class OlderRouters {
 
     /** The first feature in these changes that keeps such a router from following the catalog. */
     public static Optional<String> unsupportedIn(List<Change> changes) {
-        return changes.stream().map(OlderRouters::unsupported).filter(Objects::nonNull).findFirst();
+        return changes.stream()
+                .map(OlderRouters::unsupported)
+                .filter(Objects::nonNull)
+                .findFirst();
     }
 
     /** The feature by which a command would cut such a router off. Empty if the catalog has already done that. */

@@ -1,9 +1,5 @@
 package io.jumpmq.broker.catalog.log;
 
-import org.jspecify.annotations.Nullable;
-import io.jumpmq.broker.catalog.decision.OlderRouters;
-import java.util.function.Supplier;
-import java.util.Optional;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
@@ -14,6 +10,7 @@ import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.log.AwaitArgument.Scope;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
@@ -27,11 +24,14 @@ import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the catalog on its own loop and takes commands from any other. Each command goes through the log, which calls back to
