@@ -6,11 +6,13 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.forward.DeadLetter;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that go from a queue to an exchange, one after the other, so that their order stays.
+ * Messages that go from a queue to an exchange, in their order.
  *
  * @param key the routing key that they get; null: each keeps its own
  * @param count the most that go
@@ -32,12 +34,17 @@ public record Move(
      */
     public record Outcome(int moved, @Nullable String stopped) {}
 
-    /** A message as it is published. */
+    /** A message as it is published. Throws an {@link AmqpException} if there is an objection to it. */
     Message published(Message message) {
-        return new Message(
+        Message published = new Message(
                 exchange.name(),
                 key == null ? message.routingKey() : key.getBytes(UTF_8),
                 DeadLetter.forClients(message).header(),
                 message.body());
+        String reason = objection.apply(published);
+        if (reason != null) {
+            throw new AmqpException(ReplyCode.ACCESS_REFUSED, reason);
+        }
+        return published;
     }
 }

@@ -1,14 +1,11 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.queue.dedup.Exemption;
-import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -22,6 +19,8 @@ import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.runtime.Publisher;
+import io.jumpmq.broker.transfer.FetchingSource;
+import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -31,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A channel without a connection: what operators publish and fetch by hand. It runs on the catalog's loop; any thread
@@ -38,8 +38,6 @@ import java.util.function.Function;
  */
 public final class OperatorChannel {
     private static final String NAME = "management";
-    private static final String NEEDS_UPGRADE =
-            "a node of an earlier release could discard it as a duplicate: finish the upgrade first";
 
     private final Broker broker;
     private final Loop ownerLoop;
@@ -105,7 +103,8 @@ public final class OperatorChannel {
                 if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
                     done.completeExceptionally(new QueueUnreachableException("a queue behind " + exchange));
                 } else if (outcome == PublishOutcome.REFUSED) {
-                    done.completeExceptionally(new AmqpException(ReplyCode.PRECONDITION_FAILED, whyNot(outcome)));
+                    done.completeExceptionally(
+                            new AmqpException(ReplyCode.PRECONDITION_FAILED, ExchangeTarget.whyNot(outcome)));
                 } else {
                     done.complete(true);
                 }
@@ -149,75 +148,43 @@ public final class OperatorChannel {
      */
     public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
         CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
-        onOwnerLoop(done, () -> move(new Source(queue), publisher(move.vhost()), move, 0, done));
+        onOwnerLoop(done, () -> new Moving(queue, move, done).transfer.start());
         return done;
     }
 
-    private void move(Source queue, Publisher publisher, Move move, int moved, CompletableFuture<Move.Outcome> done) {
-        if (moved == move.count()) {
-            end(queue, new Move.Outcome(moved, null), done);
-            return;
+    /** One move, which ends at its first failure. */
+    private final class Moving implements Transfer.Listener {
+        private final Transfer transfer;
+        private final CompletableFuture<Move.Outcome> done;
+        private @Nullable String stopped;
+
+        Moving(QueueRecord queue, Move move, CompletableFuture<Move.Outcome> done) {
+            ExchangeTarget target = new ExchangeTarget(
+                    firehose(move.vhost(), move.user()),
+                    null,
+                    /* isCopy= */ true,
+                    delivery -> {
+                        counters.got(queue.settings().quorum(), false, delivery.redelivered());
+                        return move.published(delivery.message());
+                    });
+            this.transfer = new Transfer(new FetchingSource(ownerLoop, queue), target, move.count(), this);
+            this.done = done;
         }
-        fetch(queue, done, fetched -> {
-            Delivery delivery = fetched.delivery();
-            if (delivery == null) {
-                fetched.requireMemory(queue.record);
-                end(queue, new Move.Outcome(moved, null), done);
-                return;
-            }
-            counters.got(queue.isQuorum(), false, delivery.redelivered());
-            Message message = move.published(delivery.message());
-            String objection = move.objection().apply(message);
-            if (objection != null) {
-                putBack(queue, delivery, new Move.Outcome(moved, objection), done);
-                return;
-            }
-            try {
-                QueuePort[] queues = publisher.route(move.exchange(), message);
-                if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
-                    message = Exemption.grant(message);
-                } else if (mayBeDiscarded(message, publisher, queues)) {
-                    putBack(queue, delivery, new Move.Outcome(moved, NEEDS_UPGRADE), done);
-                    return;
-                }
-                Runnable unroutable =
-                        () -> putBack(queue, delivery, new Move.Outcome(moved, "no queue takes it from there"), done);
-                send(
-                        publisher,
-                        move.vhost(),
-                        move.exchange(),
-                        message,
-                        queues,
-                        move.user(),
-                        unroutable,
-                        (settled, outcome) -> {
-                            if (outcome == PublishOutcome.ACCEPTED) {
-                                queue.port.settle(ownerLoop, Settlement.ACK, delivery);
-                                move(queue, publisher, move, moved + 1, done);
-                            } else {
-                                putBack(queue, delivery, new Move.Outcome(moved, whyNot(outcome)), done);
-                            }
-                        });
-            } catch (AmqpException e) {
-                putBack(queue, delivery, new Move.Outcome(moved, e.getMessage()), done);
-            }
-        });
-    }
 
-    private static boolean mayBeDiscarded(Message message, Publisher publisher, QueuePort[] queues) {
-        return publisher.idSources(message, queues).stream()
-                .anyMatch(source -> MessageId.of(message.header(), source) != null);
-    }
+        @Override
+        public void failed(String reason) {
+            stopped = reason;
+            transfer.stop();
+        }
 
-    private static String whyNot(PublishOutcome outcome) {
-        return outcome == PublishOutcome.REFUSED
-                ? "a queue refuses it: it is full"
-                : "a queue cannot be reached, and may have it or not";
-    }
-
-    private void putBack(Source queue, Delivery delivery, Move.Outcome outcome, CompletableFuture<Move.Outcome> done) {
-        queue.port.settle(ownerLoop, Settlement.RELEASE, delivery);
-        end(queue, outcome, done);
+        @Override
+        public void ended(@Nullable AmqpException problem) {
+            if (problem == null) {
+                done.complete(new Move.Outcome((int) transfer.transferred(), stopped));
+            } else {
+                done.completeExceptionally(problem);
+            }
+        }
     }
 
     /** Completes once a queue has done what it was told. */

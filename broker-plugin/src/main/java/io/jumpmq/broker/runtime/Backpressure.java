@@ -6,6 +6,7 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.transfer.Pacing;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -34,6 +35,11 @@ public final class Backpressure {
 
     public Credits credits(Loop loop) {
         return credits.get(loop.index());
+    }
+
+    /** Flow control for one transfer on a loop. */
+    public Pacing pacing(Loop loop) {
+        return new Pacing(loop, credits(loop), alarmChanges(), this::alarmFor);
     }
 
     void deleted(QueuePort queue) {

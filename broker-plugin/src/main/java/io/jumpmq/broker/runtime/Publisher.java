@@ -251,6 +251,12 @@ public final class Publisher {
         send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));
     }
 
+    /** Hands over a message that its sender keeps until it is accepted. See {@link Publication#retriesRefusal}. */
+    public void transfer(Message message, QueuePort[] queues, Publication.Settlement settlement) {
+        InFlight inFlight = new InFlight(queues, settlement, null);
+        handOver(new Publication(message, 0, 0, /* retriesRefusal= */ true, queues.length, loop, inFlight), queues);
+    }
+
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {
         handOver(
                 new Publication(message, sequenceNumber, unconfirmed, inFlight.queues.length, loop, inFlight),

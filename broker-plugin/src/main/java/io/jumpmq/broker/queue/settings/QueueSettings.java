@@ -93,6 +93,11 @@ public record QueueSettings(
         REJECT_PUBLISH_DLX
     }
 
+    /** Whether a length limit may refuse a new message. */
+    public boolean mayRefuse() {
+        return overflow != Overflow.DROP_HEAD && (maxLength.isPresent() || maxLengthBytes.isPresent());
+    }
+
     /** Whether the log keeps each message's number of failed deliveries, and consumers receive it. */
     public boolean countsDeliveries() {
         return quorum || retry.isEnabled() || (elastic != null && deliveryLimit.isPresent());

@@ -1,0 +1,100 @@
+package io.jumpmq.broker.transfer;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Fetched;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.value.AmqpException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches a queue's messages as {@code basic.get} does, each when the transfer can send it. It is no consumer, so it
+ * works beside exclusive consumers, takes no buckets and causes no auto-delete. It ends when no message is ready.
+ */
+public final class FetchingSource implements Transfer.Source {
+    private final Loop loop;
+    private final QueueRecord queue;
+    private final QueuePort port;
+    private final Receiver<QueueReply<Fetched>> replies = this::fetched;
+
+    /** Null before the start and after the stop. */
+    private @Nullable Transfer transfer;
+
+    private boolean isFetching;
+
+    /** Whether the transfer held no message at the last fetch. An elastic queue hides the messages of a key in flight. */
+    private boolean wasIdle;
+
+    private boolean isRequestedAgain;
+
+    private Runnable onStopped = () -> {};
+
+    public FetchingSource(Loop loop, QueueRecord queue) {
+        this.loop = loop;
+        this.queue = queue;
+        this.port = queue.port();
+    }
+
+    @Override
+    public void start(Transfer started) {
+        transfer = started;
+    }
+
+    @Override
+    public void request() {
+        isRequestedAgain = isFetching;
+        if (!isFetching) {
+            isFetching = true;
+            wasIdle = Objects.requireNonNull(transfer).held() == 0;
+            port.get(loop, false, replies);
+        }
+    }
+
+    private void fetched(QueueReply<Fetched> reply) {
+        isFetching = false;
+        Delivery delivery = reply instanceof QueueReply.Answered<Fetched> answered
+                ? answered.value().delivery()
+                : null;
+        if (transfer == null) {
+            stop(delivery == null ? List.of() : List.of(delivery), onStopped);
+        } else if (delivery != null) {
+            transfer.offer(delivery);
+        } else if (wasIdle || !(reply instanceof QueueReply.Answered<Fetched>)) {
+            transfer.sourceEnded(problem(reply));
+        } else if (isRequestedAgain) {
+            request();
+        }
+    }
+
+    private @Nullable AmqpException problem(QueueReply<Fetched> reply) {
+        try {
+            reply.orThrow(queue).requireMemory(queue);
+            return null;
+        } catch (AmqpException e) {
+            return e;
+        }
+    }
+
+    @Override
+    public void acknowledge(Delivery delivery) {
+        port.settle(loop, Settlement.ACK, delivery);
+    }
+
+    @Override
+    public void stop(List<Delivery> kept, Runnable stopped) {
+        transfer = null;
+        onStopped = stopped;
+        if (!kept.isEmpty()) {
+            port.settle(loop, Settlement.RELEASE, kept);
+        }
+        if (!isFetching) {
+            port.stat(loop, stat -> stopped.run());
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.jumpmq.broker.transfer;
+
+import io.jumpmq.broker.flow.CreditAccount;
+import io.jumpmq.broker.flow.Credits;
+import io.jumpmq.broker.flow.Signal;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.QueuePort;
+import java.util.function.Function;
+
+/** Holds a transfer back as a publishing connection is held back: by its queues' credit and by resource alarms. */
+public final class Pacing {
+    private static final long MAX_OVERDRAFT_BYTES = 512 << 10;
+
+    private final CreditAccount credit;
+    private final Signal.Watch alarmWatch;
+    private final Function<QueuePort[], String> alarms;
+    private Runnable resume = () -> {};
+    private String alarm = "";
+
+    /** @param alarms gives the alarm that forbids publishing to some queues, or an empty text */
+    public Pacing(Loop loop, Credits credits, Signal alarmChanges, Function<QueuePort[], String> alarms) {
+        this.credit = new CreditAccount(credits, MAX_OVERDRAFT_BYTES, () -> loop.send(loop, Runnable::run, resume));
+        this.alarmWatch = alarmChanges.watch(loop, () -> resume.run());
+        this.alarms = alarms;
+    }
+
+    public void start(Transfer transfer) {
+        resume = transfer::resume;
+    }
+
+    /** Spends credit for a message to these queues. If it returns false instead, it resumes the transfer later. */
+    public boolean admit(Message message, QueuePort... queues) {
+        alarm = alarms.apply(queues);
+        if (!alarm.isEmpty() || credit.isBlocked()) {
+            alarmWatch.start();
+            return false;
+        }
+        for (QueuePort queue : queues) {
+            credit.spend(queue, message.footprint());
+        }
+        return true;
+    }
+
+    /** The alarm that blocked the last message, or empty. */
+    public String alarm() {
+        return alarm;
+    }
+
+    public void stop() {
+        alarmWatch.stop();
+    }
+}

@@ -1,0 +1,284 @@
+package io.jumpmq.broker.transfer;
+
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.value.AmqpException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the messages of a {@link Source} to a {@link Target} in their order, and acknowledges each only after the target
+ * has accepted it. A crash can therefore duplicate a message, but not lose it. A transfer and its parts belong to one loop.
+ *
+ * <p>Many messages are in flight at once. After a failure nothing more is sent, so that no further message overtakes the
+ * failed one. A target that may refuse one message and accept the next sends them {@linkplain Sending#ALONE alone}.
+ *
+ * <pre>
+ * RUNNING -> FAILING    the target has not accepted a message
+ * FAILING -> FAILED     all messages in flight are answered
+ * FAILED  -> RUNNING    retry
+ * any     -> STOPPING   stop, the limit is reached, or the source has ended
+ * STOPPING -> ENDED     all messages in flight are answered
+ * </pre>
+ */
+public final class Transfer {
+    public static final long UNLIMITED = Long.MAX_VALUE;
+
+    /** No further message is sent while this many are in flight. */
+    public static final int WINDOW_MESSAGES = 4096;
+
+    /** No further message is sent while those in flight have this footprint. */
+    public static final int WINDOW_BYTES = 4 << 20;
+
+    /** Hands messages over with {@link Transfer#offer}, and keeps them until they are acknowledged. */
+    public interface Source {
+        void start(Transfer transfer);
+
+        /** The transfer could send another message now. A source offers only a bounded amount without this call. */
+        void request();
+
+        void acknowledge(Delivery delivery);
+
+        /**
+         * Offers no more, and returns the messages that were not transferred to their places.
+         *
+         * @param stopped to be run once that and all acknowledgements have taken effect, or the source is lost
+         */
+        void stop(List<Delivery> kept, Runnable stopped);
+    }
+
+    /** Sends messages, and answers each one that it has sent. */
+    public interface Target {
+        default void start(Transfer transfer) {}
+
+        /**
+         * Sends a message. The answer may come within this call.
+         *
+         * @throws AmqpException if the message must not be sent, which counts as its failure
+         */
+        Sending send(Delivery delivery, Answer answer);
+
+        /** All messages are answered, and no more follow. */
+        default void stop() {}
+    }
+
+    /** What a target has done with a message. */
+    public enum Sending {
+        /** It has sent the message, and accepts no later one unless it accepts this one. */
+        SENT,
+        /** It has sent the message, and the next one must wait for the answer. */
+        ALONE,
+        /** It has not sent the message. The transfer tries again after the next answer or {@link Transfer#resume}. */
+        BLOCKED
+    }
+
+    /** Receives the outcome of one message, once. */
+    public interface Answer {
+        void accepted();
+
+        /** The target has refused the message, or the outcome is unknown. */
+        void failed(String reason);
+    }
+
+    /** The owner of a transfer. */
+    public interface Listener {
+        /** A message has failed, and none is in flight. The transfer waits for {@link #retry} or {@link #stop}. */
+        void failed(String reason);
+
+        /**
+         * The last call. The source has all messages back that were not transferred.
+         *
+         * @param problem why the source was lost; null if it was not
+         */
+        void ended(@Nullable AmqpException problem);
+    }
+
+    private enum State {
+        RUNNING,
+        FAILING,
+        FAILED,
+        STOPPING,
+        ENDED
+    }
+
+    private final Source source;
+    private final Target target;
+    private final long limit;
+    private final Listener listener;
+    private final ArrayDeque<Delivery> waiting = new ArrayDeque<>();
+
+    /** The messages that have failed since the transfer last ran, in the order in which they were sent. */
+    private final TreeMap<Long, Flight> failed = new TreeMap<>();
+
+    private State state = State.RUNNING;
+    private @Nullable AmqpException problem;
+    private @Nullable Flight alone;
+    private boolean isAdvancing;
+    private long attempts;
+    private long transferred;
+    private int inFlight;
+    private long inFlightBytes;
+
+    /** @param limit the transfer ends when the target has accepted this many messages */
+    public Transfer(Source source, Target target, long limit, Listener listener) {
+        this.source = source;
+        this.target = target;
+        this.limit = limit;
+        this.listener = listener;
+    }
+
+    public void start() {
+        target.start(this);
+        source.start(this);
+        resume();
+    }
+
+    /** Sends the failed messages again, before all others. Does nothing unless the transfer has failed. */
+    public void retry() {
+        if (state == State.FAILED) {
+            state = State.RUNNING;
+            resume();
+        }
+    }
+
+    /** Sends no more messages, and ends once those in flight are answered. */
+    public void stop() {
+        sourceEnded(null);
+    }
+
+    /** How many messages the target has accepted. */
+    public long transferred() {
+        return transferred;
+    }
+
+    /** How many messages the target has yet to answer. */
+    public int inFlight() {
+        return inFlight;
+    }
+
+    /** How many offered messages are unacknowledged, including those in flight. */
+    public int held() {
+        return waiting.size() + inFlight + failed.size();
+    }
+
+    /** For the source: hands over its next message. */
+    public void offer(Delivery delivery) {
+        assert state != State.ENDED : "a source offers nothing after it was stopped";
+        waiting.add(delivery);
+        resume();
+    }
+
+    /** For the source: it has no more messages, or is lost. Messages that were not sent yet return to it. */
+    public void sourceEnded(@Nullable AmqpException cause) {
+        if (state != State.STOPPING && state != State.ENDED) {
+            state = State.STOPPING;
+            problem = cause;
+            resume();
+        }
+    }
+
+    /** Continues as far as possible. A target calls this when it is no longer {@linkplain Sending#BLOCKED blocked}. */
+    public void resume() {
+        if (isAdvancing) {
+            return;
+        }
+        isAdvancing = true;
+        try {
+            sendWaiting();
+        } finally {
+            isAdvancing = false;
+        }
+        if (maySend() && waiting.isEmpty()) {
+            source.request();
+        } else if (inFlight == 0) {
+            conclude();
+        }
+    }
+
+    private boolean maySend() {
+        return state == State.RUNNING
+                && alone == null
+                && inFlight < WINDOW_MESSAGES
+                && inFlightBytes < WINDOW_BYTES
+                && transferred + inFlight < limit;
+    }
+
+    private void sendWaiting() {
+        while (maySend() && !waiting.isEmpty()) {
+            Flight flight = new Flight(waiting.remove());
+            try {
+                Sending sending = target.send(flight.delivery, flight);
+                if (sending == Sending.BLOCKED) {
+                    flight.land();
+                    waiting.addFirst(flight.delivery);
+                    return;
+                } else if (sending == Sending.ALONE && !flight.isAnswered) {
+                    alone = flight;
+                }
+            } catch (AmqpException e) {
+                flight.failed(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    private void conclude() {
+        if (state == State.FAILING) {
+            String reason = failed.firstEntry().getValue().reason;
+            takeBackFailed();
+            state = State.FAILED;
+            listener.failed(reason);
+        } else if (state == State.STOPPING || (state == State.RUNNING && transferred == limit)) {
+            takeBackFailed();
+            List<Delivery> kept = List.copyOf(waiting);
+            waiting.clear();
+            state = State.ENDED;
+            target.stop();
+            source.stop(kept, () -> listener.ended(problem));
+        }
+    }
+
+    private void takeBackFailed() {
+        failed.descendingMap().values().forEach(flight -> waiting.addFirst(flight.delivery));
+        failed.clear();
+    }
+
+    /** One attempt to send a message. */
+    private final class Flight implements Answer {
+        private final long number = attempts++;
+        private final Delivery delivery;
+        private boolean isAnswered;
+        private String reason = "";
+
+        Flight(Delivery delivery) {
+            this.delivery = delivery;
+            inFlight++;
+            inFlightBytes += delivery.message().footprint();
+        }
+
+        void land() {
+            assert !isAnswered : "a target answers a message once";
+            isAnswered = true;
+            inFlight--;
+            inFlightBytes -= delivery.message().footprint();
+            alone = alone == this ? null : alone;
+        }
+
+        @Override
+        public void accepted() {
+            land();
+            transferred++;
+            source.acknowledge(delivery);
+            resume();
+        }
+
+        @Override
+        public void failed(String why) {
+            land();
+            reason = why;
+            failed.put(number, this);
+            state = state == State.RUNNING ? State.FAILING : state;
+            resume();
+        }
+    }
+}
