@@ -1,18 +1,20 @@
 package io.jumpmq.bench.suite;
 
-import com.rabbitmq.client.TrustEverythingTrustManager;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
 
 /** The running nodes of one product, on an empty data directory. Clients use the first node. */
 public final class Broker implements AutoCloseable {
@@ -30,6 +32,8 @@ public final class Broker implements AutoCloseable {
             this.tls = tls;
         }
     }
+
+    private static final String CERTIFICATE = "certificate.pem";
 
     final Product product;
     private final Layout layout;
@@ -86,7 +90,7 @@ public final class Broker implements AutoCloseable {
 
     private String tlsListener(Ports ports) throws IOException {
         String key = directory.resolve("key.pem").toString();
-        String certificate = directory.resolve("certificate.pem").toString();
+        String certificate = directory.resolve(CERTIFICATE).toString();
         List<String> command =
                 new ArrayList<>(Commands.words("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost"));
         command.addAll(List.of("-keyout", key, "-out", certificate));
@@ -114,13 +118,21 @@ public final class Broker implements AutoCloseable {
         return layout.tls ? ports.amqps() : ports.amqp();
     }
 
-    /** Sockets for the measured clients. They accept the certificate that this broker has signed itself. */
-    SocketFactory sockets() throws GeneralSecurityException {
+    /** Sockets for the measured clients. They trust only this broker's self-signed certificate. */
+    SocketFactory sockets() throws GeneralSecurityException, IOException {
         if (!layout.tls) {
             return SocketFactory.getDefault();
         }
+        KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+        trusted.load(null, null);
+        try (InputStream pem = Files.newInputStream(directory.resolve(CERTIFICATE))) {
+            trusted.setCertificateEntry(
+                    "broker", CertificateFactory.getInstance("X.509").generateCertificate(pem));
+        }
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {new TrustEverythingTrustManager()}, null);
+        context.init(null, trust.getTrustManagers(), null);
         // Each connection stands for another client, so few should resume a session.
         context.getClientSessionContext().setSessionCacheSize(1);
         return context.getSocketFactory();

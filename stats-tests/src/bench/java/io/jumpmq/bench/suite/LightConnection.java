@@ -2,15 +2,16 @@ package io.jumpmq.bench.suite;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.impl.AMQImpl;
-import com.rabbitmq.client.impl.Frame;
 import com.rabbitmq.client.impl.LongStringHelper;
 import com.rabbitmq.client.impl.Method;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import javax.net.SocketFactory;
 
@@ -18,6 +19,7 @@ import javax.net.SocketFactory;
 final class LightConnection {
     private static final byte[] PROTOCOL_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
     private static final int FRAME_BYTES = 131_072;
+    private static final int HEADER_BYTES = 7;
     private static final int CHANNEL = 1;
 
     private final Socket socket;
@@ -65,9 +67,22 @@ final class LightConnection {
         bytes.writeTo(socket.getOutputStream());
     }
 
+    /** Reads one frame. The client's own reader has a different signature in the version that PerfTest brings. */
+    private byte[] readPayload() throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        byte[] header = new byte[HEADER_BYTES];
+        in.readFully(header);
+        int size = ByteBuffer.wrap(header).getInt(HEADER_BYTES - Integer.BYTES);
+        if (header[0] != AMQP.FRAME_METHOD || size < 0 || size > FRAME_BYTES) {
+            throw new IOException("expected a method, but received a frame of type " + header[0] + " and size " + size);
+        }
+        byte[] payloadAndEnd = new byte[size + 1];
+        in.readFully(payloadAndEnd);
+        return payloadAndEnd;
+    }
+
     private void expect(Class<?> wanted) throws IOException {
-        Frame frame = Frame.readFrom(new DataInputStream(socket.getInputStream()), FRAME_BYTES);
-        Method method = AMQImpl.readMethodFrom(frame.getInputStream());
+        Method method = AMQImpl.readMethodFrom(new DataInputStream(new ByteArrayInputStream(readPayload())));
         if (!wanted.isInstance(method)) {
             throw new IOException("expected " + wanted.getSimpleName() + ", but received " + method);
         }
