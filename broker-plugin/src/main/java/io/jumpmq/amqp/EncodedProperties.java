@@ -9,10 +9,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads single values of a message's encoded properties without decoding the rest, and replaces them without touching the
- * rest. The layout is that of a basic content header (AMQP 0-9-1, 4.2.6.1): two bytes of flags, then in order the
- * properties whose flag is set. They are expected to be well formed: whoever took the message from its publisher has
- * checked them.
+ * Reads or replaces single values in a message's encoded properties without decoding the rest. The layout is that of a
+ * basic content header (AMQP 0-9-1, 4.2.6.1): two bytes of flags, then in order the properties whose flag is set. The
+ * properties must be well formed; they are validated when the message is published.
  */
 public final class EncodedProperties {
     private static final int PERSISTENT = 2;
@@ -47,7 +46,7 @@ public final class EncodedProperties {
                 : null;
     }
 
-    /** The message id as it came; null if there is none. */
+    /** The raw bytes of the message id; null if there is none. */
     public static byte @Nullable [] messageId(byte[] properties) {
         if (!has(properties, PropertiesCodec.MESSAGE_ID)) {
             return null;
@@ -56,7 +55,7 @@ public final class EncodedProperties {
         return Arrays.copyOfRange(properties, at + 1, after(properties, at, PropertiesCodec.MESSAGE_ID));
     }
 
-    /** The headers, none if there are none. */
+    /** The headers; an empty table if there are none. */
     public static FieldTable headers(byte[] properties) {
         if (!has(properties, PropertiesCodec.HEADERS)) {
             return FieldTable.EMPTY;
@@ -65,17 +64,17 @@ public final class EncodedProperties {
         return FieldTable.read(Unpooled.wrappedBuffer(properties, at, properties.length - at));
     }
 
-    /** Properties with other headers; without any when there are none. */
+    /** Returns a copy with these headers. An empty table removes the headers property. */
     public static byte[] withHeaders(byte[] properties, FieldTable headers) {
         return replaced(properties, PropertiesCodec.HEADERS, headers.isEmpty() ? null : headers.encoded());
     }
 
-    /** Properties of a message that does not expire. */
+    /** Returns a copy without the expiration. */
     public static byte[] withoutExpiration(byte[] properties) {
         return replaced(properties, PropertiesCodec.EXPIRATION, null);
     }
 
-    /** Properties with another address to reply to, of up to 255 bytes. */
+    /** Returns a copy with this reply-to, which must not exceed 255 bytes. */
     public static byte[] withReplyTo(byte[] properties, String replyTo) {
         byte[] text = replyTo.getBytes(UTF_8);
         byte[] value = new byte[1 + text.length];
@@ -84,7 +83,7 @@ public final class EncodedProperties {
         return replaced(properties, PropertiesCodec.REPLY_TO, value);
     }
 
-    /** Puts an encoded value in a property's place; null: the property goes. */
+    /** Returns a copy in which one property has this encoded value, or is removed if the value is null. */
     private static byte[] replaced(byte[] properties, int flag, byte @Nullable [] value) {
         int from = at(properties, flag);
         int to = has(properties, flag) ? after(properties, from, flag) : from;
@@ -128,7 +127,7 @@ public final class EncodedProperties {
         };
     }
 
-    /** A decimal number; {@link Long#MAX_VALUE} for anything else, which no publisher gets past its channel. */
+    /** Parses a decimal number. Returns {@link Long#MAX_VALUE} for other text, which the channel refuses at publish. */
     private static long decimal(byte[] text, int from, int to) {
         if (from == to || to - from > 18) {
             return Long.MAX_VALUE;

@@ -5,8 +5,9 @@ import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Finds whole frames in a buffer that fills up. A frame is type (1 octet), channel (2), size (4), payload, and the end
- * octet 206. Nothing is copied or allocated: the payload is told as a place in the buffer.
+ * Finds complete frames in a buffer of received bytes. A frame consists of type (1 octet), channel (2), size (4),
+ * payload, and the end octet 206. Nothing is copied or allocated: the payload is exposed as an index and a length in
+ * the buffer.
  */
 public final class FrameReader {
     public static final int METHOD = 1;
@@ -14,13 +15,13 @@ public final class FrameReader {
     public static final int BODY = 3;
     public static final int HEARTBEAT = 8;
 
-    /** Octets around a payload. */
+    /** The framing octets before and after a payload. */
     public static final int OVERHEAD = 8;
 
     static final int END = 206;
     static final int PREFIX = 7;
 
-    /** A body frame is taken in parts once so much of its payload has arrived. */
+    /** A body frame is read in parts once this many bytes of its payload have arrived. */
     private static final int MIN_FIRST_PART = 2 << 10;
 
     private long payloadMax;
@@ -30,20 +31,20 @@ public final class FrameReader {
     private int payloadLength;
     private int missingBytes;
 
-    /** A reader of frames of up to {@code frameMax} octets, overhead included; 0: any size. */
+    /** Creates a reader for frames of up to {@code frameMax} octets, including the framing; 0 for no limit. */
     public FrameReader(int frameMax) {
         frameMax(frameMax);
     }
 
-    /** Changes the largest size, as tuning does. */
+    /** Changes the frame size limit, for example after connection.tune-ok. */
     public void frameMax(int frameMax) {
         payloadMax = frameMax == 0 ? Integer.MAX_VALUE : frameMax - OVERHEAD;
     }
 
     /**
-     * Takes the next frame out of the buffer if it is whole; the buffer is left as it is if not.
+     * Consumes the next frame if it is complete. Otherwise returns false and leaves the buffer unchanged.
      *
-     * @throws AmqpException when what follows is no frame, or too large a one
+     * @throws AmqpException if the frame is malformed or too large
      */
     public boolean next(ByteBuf in) {
         if (in.readableBytes() < PREFIX || missingBytes > 0) {
@@ -126,7 +127,7 @@ public final class FrameReader {
         in.readerIndex(payloadIndex + payloadLength + 1);
     }
 
-    /** The frame's type and how it begins, in RabbitMQ's words, to be told to whom it came from. */
+    /** Describes the frame's type and first bytes in RabbitMQ's format, for an error reply. */
     public String snippet(ByteBuf in) {
         return "type " + type + ", " + OctetText.snippet(in, payloadIndex, payloadLength);
     }

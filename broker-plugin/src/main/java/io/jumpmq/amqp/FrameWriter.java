@@ -3,14 +3,13 @@ package io.jumpmq.amqp;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 
-/** Writes frames. */
+/** Writes AMQP 0-9-1 frames. */
 public final class FrameWriter {
     private static final int CONTENT_CLASS = 60;
     private static final int HEADER_FIXED = 12;
 
     private FrameWriter() {}
 
-    /** A method frame. */
     public static void method(ByteBuf out, int channel, Method method) {
         int start = begin(out, FrameReader.METHOD, channel);
         out.writeInt(method.id());
@@ -26,7 +25,7 @@ public final class FrameWriter {
         return start;
     }
 
-    /** Opens a frame whose payload of so many octets the caller puts next. */
+    /** Opens a frame whose payload length is known. The caller writes the payload next. */
     public static void begin(ByteBuffer out, int type, int channel, int length) {
         out.put((byte) type).putShort((short) channel).putInt(length);
     }
@@ -42,12 +41,15 @@ public final class FrameWriter {
         out.writeByte(FrameReader.END);
     }
 
-    /** The header and body frames of a content; none for an empty body. {@code properties} as {@link PropertiesCodec} has them. */
+    /**
+     * Writes a message's header frame and body frames; an empty body needs no frame. The properties are encoded by
+     * {@link PropertiesCodec}.
+     */
     public static void content(ByteBuf out, int channel, byte[] properties, byte[] body, int frameMax) {
         content(claim(out, contentLength(properties, body, frameMax)), channel, properties, body, frameMax);
     }
 
-    /** The same, into what was {@linkplain #claim claimed}. */
+    /** Writes a message's frames into a {@linkplain #claim claimed} buffer. */
     public static void content(ByteBuffer out, int channel, byte[] properties, byte[] body, int frameMax) {
         header(out, channel, properties, body.length);
         int max = payloadMax(frameMax);
@@ -56,10 +58,10 @@ public final class FrameWriter {
         }
     }
 
-    /** A content's header frame. */
+    /** Writes a content header frame. */
     public static void header(ByteBuffer out, int channel, byte[] properties, int bodyBytes) {
         begin(out, FrameReader.HEADER, channel, HEADER_FIXED + properties.length);
-        out.putInt(CONTENT_CLASS << Short.SIZE); // And a weight of 0.
+        out.putInt(CONTENT_CLASS << Short.SIZE); // The class id, followed by a weight of 0.
         end(out.putLong(bodyBytes).put(properties));
     }
 
@@ -68,7 +70,7 @@ public final class FrameWriter {
         return FrameReader.OVERHEAD + HEADER_FIXED + properties.length;
     }
 
-    /** One body frame. */
+    /** Writes one body frame. */
     public static void body(ByteBuffer out, int channel, byte[] body, int from, int length) {
         begin(out, FrameReader.BODY, channel, length);
         end(out.put(body, from, length));
@@ -80,8 +82,8 @@ public final class FrameWriter {
     }
 
     /**
-     * The next octets of a buffer, which count as written: the caller fills all of them. For what is written with each message, since
-     * every call to one of Netty's buffers gets dearer once a process has used several kinds of them.
+     * Claims the next octets of a buffer as written; the caller must fill all of them. This is for the per-message
+     * path, because calls on Netty's buffers get slower once the process has used several buffer classes.
      */
     public static ByteBuffer claim(ByteBuf out, int length) {
         int start = out.ensureWritable(length).writerIndex();
@@ -96,12 +98,11 @@ public final class FrameWriter {
         return headerLength(properties) + FrameReader.OVERHEAD * frames + body.length;
     }
 
-    /** A heartbeat. */
     public static void heartbeat(ByteBuf out) {
         end(out, begin(out, FrameReader.HEARTBEAT, 0));
     }
 
-    /** The eight octets with which a client begins, and with which a server refuses others. */
+    /** Writes the protocol header, which a client sends first and a server sends to refuse another protocol. */
     public static void protocolHeader(ByteBuf out) {
         out.writeBytes(new byte[] {'A', 'M', 'Q', 'P', 0, 0, 9, 1});
     }

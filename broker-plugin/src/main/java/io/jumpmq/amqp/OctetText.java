@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.buffer.ByteBuf;
 
-/** Octets as RabbitMQ's error texts show them: in Erlang's notation. */
+/** Formats octets in Erlang's notation, as RabbitMQ's error texts do. */
 final class OctetText {
     private static final int SNIPPET_OCTETS = 16;
 
     private OctetText() {}
 
-    /** The beginning of these octets; as text when all of it can be printed. */
+    /** Formats the first 16 octets, as text if all of them are printable. */
     static String snippet(ByteBuf in, int index, int length) {
         boolean all = length <= SNIPPET_OCTETS;
         int shown = all ? length : SNIPPET_OCTETS;
@@ -26,7 +26,7 @@ final class OctetText {
                         < 0;
     }
 
-    /** Octets as numbers. */
+    /** Formats octets as a list of numbers. */
     static String numbers(ByteBuf in, int index, int length) {
         StringBuilder text = new StringBuilder("<<");
         for (int i = 0; i < length; i++) {

@@ -10,9 +10,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
-/** The properties of a content as they are encoded: two octets of flags, then the values that are there. */
+/** Encodes and decodes a message's basic properties: two octets of flags, then the values that are present. */
 public final class PropertiesCodec {
-    /** Flag of each property, in their order on the wire; the last bit would announce more flags, which do not exist. */
+    /**
+     * The flags of the properties, in wire order. The lowest bit would announce further flags, but none are defined.
+     */
     public static final int CONTENT_TYPE = 1 << 15;
 
     public static final int CONTENT_ENCODING = 1 << 14;
@@ -68,12 +70,11 @@ public final class PropertiesCodec {
         }
     }
 
-    /** Which properties an encoded form has. */
+    /** The flags of encoded properties, which tell which ones are present. */
     public static int flags(byte[] encoded) {
         return ((encoded[0] & 0xff) << 8) | (encoded[1] & 0xff);
     }
 
-    /** The encoded form. */
     public static byte[] encode(MessageProperties properties) {
         ByteBuf out = Unpooled.buffer();
         out.writeShort(0);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Belongs to the connection's loop, and finishes its work after the connection has closed.
  */
 public final class AckBarrier implements Publisher.Watcher {
-    /** Beyond so many waiting acknowledgements, further ones keep their prefetch slots, which stops the deliveries. */
+    /** Above this many deferred acknowledgements, further ones keep their prefetch slots, which stops deliveries. */
     private static final int MAX_DEFERRED = 10_000;
 
     private record Waiting(QueuePort queue, Settlement how, Delivery delivery) {}
@@ -75,17 +75,17 @@ public final class AckBarrier implements Publisher.Watcher {
         this.waitingOnNode = waitingOnNode;
     }
 
-    /** The deliveries of which a publish may be a copy. */
+    /** The connection's unsettled deliveries. A publish may be a copy of one of them. */
     public HeldDeliveries deliveries() {
         return deliveries;
     }
 
-    /** The client gets a delivery that it has to settle. {@link #defers} or {@link #forget} follows. */
+    /** Records a delivery that the client must settle. The caller later calls {@link #defers} or {@link #forget}. */
     public void delivered(QueueRecord queue) {
         held += queue.durable() ? 1 : 0;
     }
 
-    /** A delivery returns to its queue without a settlement by the client. */
+    /** Records that a delivery returns to its queue without being settled by the client. */
     public void forget(QueueRecord queue) {
         held -= queue.durable() ? 1 : 0;
     }
@@ -100,18 +100,21 @@ public final class AckBarrier implements Publisher.Watcher {
         return batch;
     }
 
-    /** A message has been parked for an alarm. */
+    /** Records that a published message has been parked because of an alarm. */
     void parked() {
         hasParked = true;
         parkedSoFar++;
     }
 
-    /** How many messages have ever been parked. A protocol that reads on behind them notes this with each delivery. */
+    /**
+     * The total number of messages parked so far. A protocol that keeps decoding behind parked messages stores this
+     * number with each delivery.
+     */
     public long parkedSoFar() {
         return parkedSoFar;
     }
 
-    /** All parked messages have been published, or else discarded. */
+    /** Records that all parked messages have been published or discarded. */
     void unparked(boolean arePublished) {
         hasParked = false;
         if (!behindParked.isEmpty()) {
@@ -129,12 +132,15 @@ public final class AckBarrier implements Publisher.Watcher {
         return batches.getLast();
     }
 
-    /** Takes over a settlement that has to wait. Returns false if the caller is to send it to the queue now. */
+    /**
+     * Takes over a settlement that must wait for earlier publishes. Returns false if the caller must send it to the
+     * queue now.
+     */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery) {
         return defers(record, queue, how, delivery, parkedSoFar);
     }
 
-    /** The same, given the value of {@link #parkedSoFar} at the time of the delivery. */
+    /** Like the method above, with the value that {@link #parkedSoFar} had at the time of the delivery. */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery, long parkedBefore) {
         forget(record);
         boolean mayHaveParkedCopy = hasParked && parkedSoFar > parkedBefore;

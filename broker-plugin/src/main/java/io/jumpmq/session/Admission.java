@@ -14,13 +14,17 @@ import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import java.util.OptionalInt;
 
-/** A connection that was let into a virtual host: who and where it is, what it may do there, and what it takes of its user's limits. */
+/**
+ * A connection's admission to a virtual host: its user, its permissions there, and its share of the connection and
+ * channel limits.
+ */
 public record Admission(ConnectionContext context, Principal user, VirtualHost vhost) {
     /**
-     * Lets a connection in, of a user who may be there, as long as there are not too many; {@link #leave} has to be called once.
+     * Admits a connection if the user may access the virtual host and no connection limit is reached. The caller must
+     * call {@link #leave} exactly once.
      *
-     * @param refusal what it is when the user may not be there
-     * @throws AmqpException this, or a {@link LimitException}
+     * @param refusal the reply code to use if the user has no access
+     * @throws AmqpException with that code, or a {@link LimitException} if a limit is reached
      */
     public static Admission enter(ConnectionContext context, Principal user, VirtualHost vhost, ReplyCode refusal) {
         Broker broker = context.broker();
@@ -47,9 +51,9 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
     }
 
     /**
-     * Lets it have one more channel, or session; {@link #endChannel} has to be called once.
+     * Counts a new channel or session against the user's limit. The caller must call {@link #endChannel} exactly once.
      *
-     * @throws LimitException when the user has as many as may be
+     * @throws LimitException if the user's channel limit is reached
      */
     public void beginChannel() {
         OptionalInt max = context.broker().clusterLoad().limits(user.name()).maxChannels();
@@ -61,15 +65,15 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
         }
     }
 
-    /** One has ended. */
+    /** Stops counting a channel or session against the user's limit. */
     public void endChannel() {
         context.broker().clusterLoad().userChannels().subtract(user.name(), 1);
     }
 
     /**
-     * The same admission with a refreshed token.
+     * Returns a copy of this admission with a refreshed token.
      *
-     * @throws AmqpException when the token was refused, is another user's, or lacks this virtual host
+     * @throws AmqpException if the token was refused, belongs to another user, or gives no access to this virtual host
      */
     Admission refreshed(Authenticator.Outcome outcome, ReplyCode refusal) {
         Principal next = outcome.user();
@@ -85,17 +89,17 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
         return new Admission(context, next, vhost);
     }
 
-    /** What the user may do at this moment. */
+    /** The user's current permissions in the virtual host. */
     public Authorization authorization() {
         return Authorization.now(context.broker().catalog(), vhost, user);
     }
 
-    /** Who tells what one of its channels publishes and is delivered, where that is traced. */
+    /** Creates the firehose tracer for one channel's publishes and deliveries. */
     public Firehose firehose(int channel) {
         return new Firehose(context.broker(), context.loop(), vhost, context.name(), channel, user.name());
     }
 
-    /** It has ended, and what was its alone goes with it. */
+    /** Stops counting the connection against the limits, and deletes its exclusive queues. */
     public void leave(Receiver<CatalogLog.Outcome> then) {
         context.broker().clusterLoad().vhostConnections().subtract(vhost.name(), 1);
         context.broker().clusterLoad().userConnections().subtract(user.name(), 1);

@@ -17,7 +17,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
-/** A connection whose user is known and in a virtual host, as far as that is the same in all protocols. */
+/** The protocol-independent state of an open connection, whose user has logged in to a virtual host. */
 public abstract class Admitted implements Stage {
     private final PacedConnection<?> connection;
     private final Catalog catalog;
@@ -49,14 +49,14 @@ public abstract class Admitted implements Stage {
         return connection.onQueueUnreachable();
     }
 
-    /** To be called with the outcome of each publish that the client waits for. */
+    /** Must be called with the outcome of each publish for which the client expects an answer. */
     public final void onPublished(PublishOutcome outcome) {
         if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
             onQueueUnreachable();
         }
     }
 
-    /** To be called with each failure that ends a channel or link. */
+    /** Must be called with each failure that closes a channel or link. */
     public final void onFailed(AmqpException failure) {
         if (failure instanceof QueueUnreachableException) {
             onQueueUnreachable();
@@ -75,7 +75,7 @@ public abstract class Admitted implements Stage {
         return ackBarrier;
     }
 
-    /** A publisher for one of its channels or links. */
+    /** Creates a publisher for one channel or link. */
     public final Publisher newPublisher() {
         Broker broker = context().broker();
         return broker.routers().publisher(broker, vhost(), context().loop(), new Publisher.Watcher() {
@@ -91,7 +91,10 @@ public abstract class Admitted implements Stage {
         });
     }
 
-    /** While a link is cut, a publish without a confirm is followed too, so that its failure closes the connection. */
+    /**
+     * While a link to another node is cut, publishes without confirms are watched too, so that a failed one closes the
+     * connection.
+     */
     private Publication.@Nullable Settlement watchPublish() {
         Publication.Settlement barrier = ackBarrier.watch();
         if (context().broker().queues().placement().cutLink().isEmpty()) {
@@ -122,7 +125,7 @@ public abstract class Admitted implements Stage {
         return admission.user();
     }
 
-    /** What the user may do at this moment. */
+    /** The user's current permissions in the virtual host. */
     public final Authorization authorization() {
         return admission.authorization();
     }
@@ -133,9 +136,10 @@ public abstract class Admitted implements Stage {
     }
 
     /**
-     * Replaces the connection's token, and then goes on. A user with a password has nothing to replace.
+     * Replaces the connection's token, and then runs {@code then}. For a user who logged in without a token, nothing is
+     * replaced.
      *
-     * @param refusal closes the connection if the new token is not acceptable
+     * @param refusal the reply code that closes the connection if the new token is not acceptable
      */
     public final void refreshToken(byte[] token, ReplyCode refusal, Runnable then) {
         if (!(user() instanceof Token)) {
@@ -154,7 +158,7 @@ public abstract class Admitted implements Stage {
         return user() instanceof Token token && token.expiresAtMillis() <= wallMillis;
     }
 
-    /** Who tells what one of its channels, or sessions, publishes and is delivered, where that is traced. */
+    /** Creates the firehose tracer for the publishes and deliveries of one channel or session. */
     public final Firehose firehose(int channel) {
         return admission.firehose(channel);
     }

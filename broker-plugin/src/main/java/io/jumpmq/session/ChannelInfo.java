@@ -4,15 +4,15 @@ import io.jumpmq.metrics.ChannelCounters;
 import java.util.List;
 
 /**
- * A channel, for operators.
+ * A snapshot of a channel or AMQP 1.0 session, for the management API.
  *
- * @param prefetch each new consumer's limit; 0: none
- * @param channelPrefetch the limit of all consumers together; 0: none
- * @param unacknowledged deliveries that wait for their acknowledgement
- * @param unconfirmed messages that wait for their confirm
- * @param uncommitted messages that wait for the transaction's end
- * @param acksUncommitted acknowledgements that do
- * @param links of a session; a channel has none
+ * @param prefetch the prefetch limit of each new consumer; 0 for no limit
+ * @param channelPrefetch the prefetch limit that all consumers share; 0 for no limit
+ * @param unacknowledged deliveries that await an acknowledgement
+ * @param unconfirmed published messages that await a confirm
+ * @param uncommitted published messages that await the transaction's commit
+ * @param acksUncommitted acknowledgements that await the transaction's commit
+ * @param links the links of a session; empty for a channel
  */
 public record ChannelInfo(
         int number,

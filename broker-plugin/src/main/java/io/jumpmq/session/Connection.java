@@ -4,16 +4,19 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's connection, whichever protocol it speaks: bytes and time go in, calls on {@link ConnectionOutput} and {@link
- * ConnectionListener} come out. Not thread-safe; it belongs to its loop.
+ * The state machine of one client connection, in any protocol. It receives bytes and clock ticks, and calls {@link
+ * ConnectionOutput} and {@link ConnectionListener}. Not thread-safe; only its event loop may use it.
  */
 public interface Connection {
-    /** Takes out of the buffer what it understands; the rest comes again, with what has arrived meanwhile behind it. */
+    /**
+     * Consumes the bytes that can be decoded now. The transport offers the rest again, followed by newly received
+     * bytes.
+     */
     void onBytes(ByteBuf in);
 
     /**
-     * Whether it takes no bytes now: it waits for an answer, for its client to read those that there are, or until the broker can
-     * take what it publishes.
+     * Whether decoding is suspended: the connection awaits a reply from another loop, its client has too many unread
+     * replies, or an alarm blocks its publishes.
      */
     boolean isSuspended();
 
@@ -24,10 +27,11 @@ public interface Connection {
     boolean isPaused();
 
     /**
-     * Whether the socket may be read although an alarm has paused the connection. A client that exits loses what is still in its own
-     * socket, so the transport keeps the bytes undecoded for as long as there is memory. It asks whenever it asks {@link #isPaused}.
+     * Whether the socket may be read although an alarm has paused the connection. A client that exits loses what is
+     * still in its own socket, so the transport buffers the bytes undecoded for as long as there is memory. The
+     * transport calls this whenever it calls {@link #isPaused}.
      *
-     * @param unreadBytes what the transport keeps now
+     * @param unreadBytes the undecoded bytes that the transport has buffered
      */
     default boolean mayReadAhead(int unreadBytes) {
         return false;
@@ -41,27 +45,27 @@ public interface Connection {
         return false;
     }
 
-    /** The socket takes more again. */
+    /** Called when the socket becomes writable again. */
     void onWritable();
 
-    /** To be called about every second. */
+    /** Must be called about once a second. */
     void onTick(long nowMillis);
 
-    /** The server stops, or an operator wants this connection to end. */
+    /** Closes the connection because the broker is stopping or an operator has asked for it. */
     void shutDown(String reason);
 
-    /** Something went wrong here that nobody expected: it ends this connection, and no other. */
+    /** Handles an unexpected internal error by closing only this connection. */
     void defect(Throwable defect);
 
     /**
-     * The socket is gone, and these bytes, possibly none, have not been decoded. The messages among them are published later or
-     * counted as dropped. {@link #onClosed} follows in the same turn.
+     * Hands over the bytes, possibly none, that were still undecoded when the socket closed. The messages among them
+     * are published later or counted as dropped. {@link #onClosed} follows in the same turn.
      */
     default void onLastBytes(ByteBuf in) {}
 
-    /** The socket is gone. */
+    /** Called when the socket has closed. */
     void onClosed();
 
-    /** For operators; null when it is not open. */
+    /** Returns a snapshot for the management API, or null if the connection is not open. */
     @Nullable ConnectionInfo describe(ConnectionInfo.Socket socket);
 }

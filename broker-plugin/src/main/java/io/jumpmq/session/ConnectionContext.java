@@ -9,12 +9,12 @@ import io.jumpmq.security.Peer;
 import io.jumpmq.value.FieldTable;
 
 /**
- * What a connection is born with.
+ * The identity, settings and collaborators that a connection receives when it is created.
  *
- * @param loop the loop that it belongs to, with all its channels
- * @param bornMillis when its socket was opened, by the loop's time
- * @param peer the client, as far as its socket tells
- * @param name of both ends, as operators see it
+ * @param loop the event loop that owns the connection and all its channels
+ * @param bornMillis when the socket was opened, by the loop's clock
+ * @param peer what the socket reveals about the client
+ * @param name the addresses of both ends, as shown to operators
  */
 public record ConnectionContext(
         ConnectionId id,
@@ -28,7 +28,7 @@ public record ConnectionContext(
         FieldTable serverProperties,
         ConnectionOutput output,
         ConnectionListener listener) {
-    /** How long a consumer of this queue may take to acknowledge a delivery; 0: no limit. */
+    /** How long a consumer of this queue may take to acknowledge a delivery; 0 for no limit. */
     public long consumerTimeoutMillis(QueueRecord queue) {
         return queue.settings().consumerTimeoutMillis().orElse(settings.consumerTimeoutMillis());
     }

@@ -9,9 +9,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open connection, for operators.
+ * A snapshot of an open connection, for the management API.
  *
- * @param protocol named as by RabbitMQ
+ * @param protocol the protocol's name as RabbitMQ reports it
  */
 public record ConnectionInfo(
         ConnectionId id,
@@ -28,12 +28,12 @@ public record ConnectionInfo(
         Socket socket,
         List<ChannelInfo> channels) {
 
-    /** Whether what it publishes is taken; named as by RabbitMQ. */
+    /** The connection's flow-control state, with RabbitMQ's names. */
     public enum State {
         RUNNING,
-        /** It waits for a queue's credit, or did within the last second. */
+        /** The connection is waiting for a queue's credit, or did so within the last second. */
         FLOW,
-        /** Its client was told to wait, for memory or disk is short. */
+        /** A memory or disk alarm blocks the connection's publishes. */
         BLOCKED;
 
         @Override
@@ -43,11 +43,11 @@ public record ConnectionInfo(
     }
 
     /**
-     * Its socket.
+     * The addresses and traffic counters of the connection's socket.
      *
-     * @param tls null: none
-     * @param reads how often something was read from it
-     * @param writes how often something was written to it
+     * @param tls null without TLS
+     * @param reads the number of reads from the socket
+     * @param writes the number of writes to the socket
      */
     public record Socket(
             InetSocketAddress peer,
@@ -57,12 +57,12 @@ public record ConnectionInfo(
             long reads,
             long sentBytes,
             long writes) {
-        /** Both ends, as RabbitMQ names connections. */
+        /** The connection's name in RabbitMQ's form: {@code peer -> local}. */
         public String name() {
             return name(peer, local);
         }
 
-        /** Likewise, of one that is not described. */
+        /** Builds the name of a connection from its two addresses. */
         public static String name(InetSocketAddress peer, InetSocketAddress local) {
             return text(peer) + " -> " + text(local);
         }
@@ -74,9 +74,9 @@ public record ConnectionInfo(
     }
 
     /**
-     * How it is secured.
+     * The TLS details of a connection.
      *
-     * @param certificate what its client has shown; null: nothing
+     * @param certificate the client's certificate; null if it presented none
      */
     public record Tls(
             String protocol, String cipher, @Nullable X509Certificate certificate) {}
@@ -85,12 +85,12 @@ public record ConnectionInfo(
         return socket.name();
     }
 
-    /** What its client calls itself; null when it does not say. */
+    /** The connection name that the client provided, or null. */
     public @Nullable String clientName() {
         return clientName(clientProperties);
     }
 
-    /** What a client calls itself by its properties; null when it does not say. */
+    /** The connection name in these client properties, or null. */
     public static @Nullable String clientName(FieldTable clientProperties) {
         return clientProperties.text("connection_name");
     }

@@ -4,28 +4,32 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Told what an operator may want to know; the shell logs it. Called on the connection's loop. */
+/**
+ * Receives the events of a connection that interest an operator; the transport logs them. Called on the connection's
+ * loop.
+ */
 public interface ConnectionListener {
-    /** A client has told what it calls itself, before it has logged in. */
+    /** The client has provided a connection name. It has not logged in yet. */
     void named(String clientName);
 
     /** A user has logged in. */
     void opened(String user, String vhost);
 
-    /** A client was turned away, or made a mistake that ends its connection. */
+    /** The client was refused, or an error closes its connection. */
     void failed(String reason);
 
-    /** A mistake that ended a channel. */
+    /** An error has closed a channel. */
     void channelFailed(int channel, String reason);
 
-    /** It ends in order: the client has said goodbye, or an operator, or the server. */
+    /** The client, an operator or the broker is closing the connection normally. */
     void closing(String why);
 
-    /** Something that outlives the connection was deleted or emptied. */
+    /** The client has deleted or purged a durable queue, or deleted a durable exchange. */
     void removed(String what);
 
     /**
-     * A queue was, with so many ready messages. What goes with its connection, or the next restart, is nobody's loss.
+     * Reports a deleted or purged queue with its number of ready messages. A queue that would not survive its
+     * connection or a restart is not reported.
      *
      * @param how "deleted" or "purged"
      */
@@ -35,7 +39,7 @@ public interface ConnectionListener {
         }
     }
 
-    /** An exchange was deleted; null: there had been none. */
+    /** Reports a deleted exchange if it was durable. The argument is null if the exchange did not exist. */
     default void removed(@Nullable ExchangeRecord exchange) {
         if (exchange != null && exchange.durable()) {
             removed("deleted exchange '" + exchange.name() + "' in vhost '" + exchange.vhost() + "'");

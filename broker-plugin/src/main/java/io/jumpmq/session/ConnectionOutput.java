@@ -2,23 +2,29 @@ package io.jumpmq.session;
 
 import io.netty.buffer.ByteBuf;
 
-/** All that a connection asks of its socket. Called on the connection's loop. */
+/** The socket operations that a connection needs. Called on the connection's loop. */
 public interface ConnectionOutput {
-    /** Where to write, with room for {@code bytes} more; what is written leaves when the turn ends. */
+    /**
+     * Returns the output buffer, with space for at least {@code bytes} more. It is flushed at the end of the loop's
+     * turn.
+     */
     ByteBuf reserve(int bytes);
 
-    /** Whether the socket takes more; when it does again after a no, {@link Connection#onWritable} is called. */
+    /** Whether the socket accepts more output. If not, {@link Connection#onWritable} is called when it does again. */
     boolean isWritable();
 
-    /** How much was written that the socket has not taken yet; about, and 0 when that is little. */
+    /** The approximate number of written bytes that the socket has not accepted yet; 0 if there are only a few. */
     long unwrittenBytes();
 
-    /** Continues in a later call, after {@link Connection#isSuspended} or {@link Connection#isPaused} was true. */
+    /**
+     * Schedules further reading and decoding, after {@link Connection#isSuspended} or {@link Connection#isPaused} was
+     * true.
+     */
     void resume();
 
     /** Stops or starts reading from the socket, so that back-pressure reaches the client. */
     void read(boolean on);
 
-    /** Closes the socket once all that was written has left. */
+    /** Closes the socket once all pending output has been sent. */
     void close();
 }

@@ -1,17 +1,17 @@
 package io.jumpmq.session;
 
 /**
- * What the server offers and asks of every connection.
+ * The limits and timeouts that apply to every connection.
  *
- * @param frameMaxBytes largest frame, in bytes, the eight of its envelope included; 0: no limit
- * @param channelMax most channels; 0: no limit but the protocol's own
- * @param heartbeatSeconds suggested interval; 0: none
- * @param maxMessageBytes largest message body
+ * @param frameMaxBytes the largest frame, including its 8 bytes of framing; 0 for no limit
+ * @param channelMax the maximum number of channels; 0 for the protocol's own limit
+ * @param heartbeatSeconds the heartbeat interval that the broker proposes; 0 for none
+ * @param maxMessageBytes the largest message body
  * @param handshakeMillis how long a client may take to open its connection
- * @param sendTimeoutMillis a client is closed to which no byte could be sent for so long; 0: never
- * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery, where its queue does not say; 0: for
- *     ever
- * @param oldAddresses whether clients of AMQP 1.0 may use the addresses of RabbitMQ 3
+ * @param sendTimeoutMillis a connection is closed if no byte could be sent to it for this long; 0 for no limit
+ * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery, unless its queue sets its own
+ *     timeout; 0 for no limit
+ * @param oldAddresses whether AMQP 1.0 clients may use the address format of RabbitMQ 3
  */
 public record ConnectionSettings(
         int frameMaxBytes,
@@ -22,7 +22,7 @@ public record ConnectionSettings(
         long sendTimeoutMillis,
         long consumerTimeoutMillis,
         boolean oldAddresses) {
-    /** The smallest frame size that the protocol allows to agree on. */
+    /** The smallest frame_max that the protocol allows. */
     public static final int FRAME_MIN_BYTES = 4096;
 
     /** RabbitMQ's defaults. */

@@ -7,33 +7,32 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The open connections of a node. Any thread. */
+/** The open connections of a node. Thread-safe. */
 public final class Connections {
     private final Set<Live> all = ConcurrentHashMap.newKeySet();
 
     /** An open connection. */
     public interface Live {
-        /** The loop it belongs to. */
+        /** The event loop that owns the connection. */
         Loop loop();
 
-        /** What it is; null when it has just ended. On its loop. */
+        /** Returns a snapshot, or null if the connection has just closed. Must be called on the connection's loop. */
         @Nullable ConnectionInfo describe();
 
-        /** Ends it, with a word to its client. Any thread. */
+        /** Closes the connection and sends the reason to its client. May be called from any thread. */
         void shutDown(String reason);
     }
 
-    /** One more. */
     public void add(Live connection) {
         all.add(connection);
     }
 
-    /** One less, if it was there. Returns whether it was. */
+    /** Removes a connection, and returns whether it was registered. */
     public boolean remove(Live connection) {
         return all.remove(connection);
     }
 
-    /** All of this moment. */
+    /** A read-only view of the open connections. */
     public Collection<Live> all() {
         return Collections.unmodifiableSet(all);
     }

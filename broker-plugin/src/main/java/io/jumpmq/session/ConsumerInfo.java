@@ -4,10 +4,10 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.value.FieldTable;
 
 /**
- * A consumer, for operators.
+ * A snapshot of a consumer, for the management API.
  *
- * @param timeoutMillis how long it may take to acknowledge a delivery; 0: no limit
- * @param active whether it gets messages now, and does not wait for a single active consumer to leave
+ * @param timeoutMillis how long the consumer may take to acknowledge a delivery; 0 for no limit
+ * @param active false while another consumer is the queue's single active consumer
  */
 public record ConsumerInfo(
         QueueRecord queue,

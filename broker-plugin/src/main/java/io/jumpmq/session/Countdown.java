@@ -1,11 +1,13 @@
 package io.jumpmq.session;
 
-/** Runs something when it has been run so many times itself; at once, if that is none. Belongs to its connection's loop. */
+/**
+ * Runs an action after {@link #run} has been called a given number of times, or at once if that number is 0. Belongs to
+ * its connection's loop.
+ */
 public final class Countdown implements Runnable {
     private final Runnable then;
     private int left;
 
-    /** So many times. */
     public Countdown(int count, Runnable then) {
         this.then = then;
         this.left = count;

@@ -9,9 +9,9 @@ import io.jumpmq.value.AmqpException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a consumer, link, channel, session or connection. It decides, for both protocols, why each unsettled
- * delivery returns to its queue. All that ends together counts as one worker, so the caller must {@link #include} every
- * delivery before it asks for the first {@link #reason}.
+ * The end of a consumer, link, channel, session or connection. For both protocols, this class decides the reason with
+ * which each unsettled delivery returns to its queue. Everything that closes together counts as one worker, so the
+ * caller must {@link #include} every delivery before it asks for the first {@link #reason}.
  */
 public final class Departure {
     private enum Cause {
@@ -24,7 +24,7 @@ public final class Departure {
     private final Cause cause;
     private final ConsumerExit exit;
 
-    /** How many deliveries the worker may have died of. */
+    /** The number of deliveries that may have crashed the worker. */
     private int suspects;
 
     /** The delivery that has timed out, or else the prime suspect. */
@@ -37,17 +37,17 @@ public final class Departure {
         this.cause = exit == ConsumerExit.INTERRUPTED ? Cause.INTERRUPTED : cause;
     }
 
-    /** The client closes in order, and reports no error. */
+    /** The client closes normally and reports no error. */
     public static Departure closed(ConnectionContext context) {
         return new Departure(context, Cause.CLOSED);
     }
 
-    /** The client is gone, has made a mistake, or reports an error. */
+    /** The client has disconnected, has caused a protocol error, or reports an error. */
     public static Departure failed(ConnectionContext context) {
         return new Departure(context, Cause.FAILED);
     }
 
-    /** The broker or an operator ends it, through no fault of the client. */
+    /** The broker or an operator closes the channel or connection, through no fault of the client. */
     public static Departure interrupted(ConnectionContext context) {
         return new Departure(context, Cause.INTERRUPTED);
     }
@@ -58,7 +58,7 @@ public final class Departure {
         return departure;
     }
 
-    /** The broker ends it with an error. */
+    /** The broker closes the channel, link or connection with this error. */
     public static Departure after(ConnectionContext context, AmqpException failure) {
         if (failure instanceof DeliveryTimeoutException timeout) {
             return timedOut(context, timeout.delivery);
@@ -99,7 +99,7 @@ public final class Departure {
         return cause == Cause.FAILED || (cause == Cause.CLOSED && !isCancelled);
     }
 
-    /** Why a delivery that was included returns. */
+    /** The reason with which an included delivery returns to its queue. */
     @SuppressWarnings("ReferenceEquality") // Deliveries of two queues can be equal.
     public Settlement reason(QueueRecord queue, Delivery delivery, boolean isCancelled) {
         if (cause == Cause.INTERRUPTED) {

@@ -3,14 +3,14 @@ package io.jumpmq.session;
 import java.security.SecureRandom;
 import java.util.Base64;
 
-/** Names for what clients leave nameless: nobody else's, and not to be guessed. */
+/** Generates unique, unguessable names, such as those of server-named queues and consumer tags. */
 public final class GeneratedNames {
     private static final int ENTROPY_BYTES = 16;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private GeneratedNames() {}
 
-    /** A name that begins like this. */
+    /** Returns a new random name with this prefix. */
     public static String with(String prefix) {
         byte[] bytes = new byte[ENTROPY_BYTES];
         RANDOM.nextBytes(bytes);

@@ -37,7 +37,7 @@ public final class HandBack {
         closing(queue).consumers.add(consumer);
     }
 
-    /** Adds a delivery that the client has. See {@link Departure#reason}. */
+    /** Adds a delivery that was sent to the client and is unsettled. See {@link Departure#reason}. */
     public void unsettled(QueueRecord record, QueuePort queue, Delivery delivery, boolean isCancelled) {
         add(queue, departure.reason(record, delivery, isCancelled), delivery);
     }
@@ -47,7 +47,7 @@ public final class HandBack {
         add(queue, Settlement.RELEASE, delivery);
     }
 
-    /** Also waits until this queue has applied all that was sent to it before. */
+    /** Makes {@link #send} also wait until this queue has applied everything that was sent to it earlier. */
     public void await(QueuePort queue) {
         closing(queue);
     }
@@ -69,7 +69,7 @@ public final class HandBack {
         return closings.isEmpty() && returnedTo.isEmpty();
     }
 
-    /** Sends everything, and goes on when the queues have it back. */
+    /** Sends everything to the queues, and runs {@code then} when all of them have answered. */
     public void send(Runnable then) {
         Countdown left = new Countdown(closings.size() + returnedTo.size(), then);
         closings.forEach((queue, closing) ->

@@ -1,10 +1,13 @@
 package io.jumpmq.session;
 
-/** When a client was heard last and spoken to last. Until an interval is agreed on, silence means nothing. */
+/**
+ * Tracks the last read from and the last write to a client, for heartbeats. No timeout applies until one has been
+ * negotiated.
+ */
 public final class Heartbeat {
     private static final long TICK_MILLIS = 1_000;
 
-    /** Ticks that come this late after the one before came late because of us. */
+    /** A longer gap between two ticks means that the broker itself was stalled. */
     private static final long MAX_TICK_MILLIS = 2 * TICK_MILLIS;
 
     private long silenceMillis;
@@ -13,7 +16,6 @@ public final class Heartbeat {
     private long lastWrittenMillis;
     private long lastTickMillis;
 
-    /** Of a client that is there from now on. */
     public Heartbeat(long nowMillis) {
         lastReadMillis = nowMillis;
         lastWrittenMillis = nowMillis;
@@ -21,44 +23,49 @@ public final class Heartbeat {
     }
 
     /**
-     * From now on.
+     * Sets the negotiated times.
      *
-     * @param newSilenceMillis how long the client may be silent; 0: for ever
-     * @param newIntervalMillis how often it wants to hear something, or a little more seldom; 0: it does not
+     * @param newSilenceMillis how long the client may be silent; 0 for no limit
+     * @param newIntervalMillis the longest gap that the client expects between the broker's frames; 0 for no heartbeats
      */
     public void agree(long newSilenceMillis, long newIntervalMillis) {
         silenceMillis = newSilenceMillis;
         intervalMillis = newIntervalMillis;
     }
 
-    /** How often the client wants to hear something; 0: it does not. */
+    /** The longest gap that the client expects between the broker's frames; 0 for no heartbeats. */
     public long intervalMillis() {
         return intervalMillis;
     }
 
-    /** It was heard; or is not read, and what we do not read we cannot miss. */
+    /** Restarts the client's timeout, because bytes have arrived or because the broker is not reading the socket. */
     public void read(long nowMillis) {
         lastReadMillis = nowMillis;
     }
 
-    /** It was told something. */
+    /** Records a write to the client. */
     public void wrote(long nowMillis) {
         lastWrittenMillis = nowMillis;
     }
 
-    /** To be called about every second: a client is not silent while it is not read, or while this loop came to nothing. */
+    /**
+     * Must be called about once a second. Time in which the socket was not read, or this loop was stalled, does not
+     * count against the client.
+     */
     public void tick(long nowMillis, boolean isRead) {
         long lateMillis = Math.max(0, nowMillis - lastTickMillis - MAX_TICK_MILLIS);
         lastReadMillis = isRead ? Math.min(nowMillis, lastReadMillis + lateMillis) : nowMillis;
         lastTickMillis = nowMillis;
     }
 
-    /** Whether the client is gone. */
+    /** Whether the client has been silent for longer than its timeout. */
     public boolean isMissed(long nowMillis) {
         return silenceMillis > 0 && nowMillis - lastReadMillis > silenceMillis;
     }
 
-    /** Whether the client would miss us soon, or before the next tick. */
+    /**
+     * Whether a heartbeat must be sent: half the interval has passed, or all of it will have passed by the next tick.
+     */
     public boolean isDue(long nowMillis) {
         return intervalMillis > 0
                 && nowMillis - lastWrittenMillis >= Math.min(intervalMillis / 2, intervalMillis - TICK_MILLIS);

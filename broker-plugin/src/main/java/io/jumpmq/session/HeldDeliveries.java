@@ -33,7 +33,7 @@ public final class HeldDeliveries {
             this.header = header;
         }
 
-        /** The delivery is settled, or has returned to its queue. Further calls have no effect. */
+        /** Removes the delivery, which was settled or has returned to its queue. Further calls have no effect. */
         public void release() {
             if (newer != null) {
                 newer.older = older;
@@ -64,7 +64,7 @@ public final class HeldDeliveries {
         }
     }
 
-    /** The client gets a message that it has to settle. */
+    /** Records a delivery that the client must settle. */
     public Hold add(Message message) {
         Hold hold = new Hold(message.header());
         hold.older = newest;
@@ -76,7 +76,10 @@ public final class HeldDeliveries {
         return hold;
     }
 
-    /** A message that the client publishes to these queues, with an {@link Exemption} if it is a copy that needs one. */
+    /**
+     * Returns the message to publish to these queues. It gets an {@link Exemption} from deduplication if it has the id
+     * of an unsettled delivery.
+     */
     public Message exemptIfCopy(Message message, Publisher publisher, QueuePort[] queues) {
         if (newest == null) {
             return message;

@@ -6,9 +6,9 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
-/** One connection's buffers, as accounts with the node's pools for input and output. */
+/** Accounts for one connection's buffers in the node's input and output pools. */
 public final class HeldMemory {
-    /** What one read from the socket may add. */
+    /** The most that one read from the socket can add. */
     private static final int READ_BYTES = 64 << 10;
 
     private final ConnectionMemory all;
@@ -43,7 +43,7 @@ public final class HeldMemory {
 
     // Input.
 
-    /** The most that one connection may hold. */
+    /** The most input memory that one connection may hold. */
     public long maxBytes() {
         return all.maxBytes();
     }
@@ -99,7 +99,7 @@ public final class HeldMemory {
         return true;
     }
 
-    /** Whether the last answer of {@link #mayRead} was no. */
+    /** Whether the connection is waiting for input memory. */
     boolean awaitsInputMemory() {
         return wantedBytes > 0;
     }
@@ -110,7 +110,10 @@ public final class HeldMemory {
         unreadBytes = remainingBytes;
     }
 
-    /** The broker does not read the connection for another reason than memory. */
+    /**
+     * Records that the broker is not reading the connection for a reason other than memory, so that this does not count
+     * as a stall.
+     */
     void excuseInput() {
         input.excuse();
     }
@@ -142,7 +145,7 @@ public final class HeldMemory {
         }
     }
 
-    // Both.
+    // Input and output.
 
     /** Reports the usage. Returns why the connection must be closed, if it has grown beyond a pool's hard limit. */
     @Nullable String report(long newUnwrittenBytes) {

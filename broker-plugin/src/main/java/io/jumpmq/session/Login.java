@@ -8,32 +8,32 @@ import io.jumpmq.security.Token;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out who a client is, in any protocol that has SASL. */
+/** Authenticates a client by SASL, in either protocol. */
 public final class Login {
-    /** How long who has failed too often waits for the next refusal; RabbitMQ lets everybody wait so long. */
+    /** The delay of a refusal for a client that has failed too often. RabbitMQ delays every refusal by this long. */
     public static final long THROTTLED_MILLIS = 3_000;
 
     private final PacedConnection<?> connection;
     private final Stage step;
     private final Answer answer;
 
-    /** What the client is told. */
+    /** Sends the result of the login to the client. */
     public interface Answer {
-        /** Who it is. */
+        /** The client has authenticated as this user. */
         void admitted(Principal user, Mechanism mechanism);
 
-        /** That it was refused; the log was told why, and nobody else is. */
+        /** The login was refused. The reason goes only to the log, not to the client. */
         void refused(String mechanism);
     }
 
-    /** Of a connection that stays in this state until the client has its answer. */
+    /** Creates the login of a connection that stays in the state {@code step} until the client has been answered. */
     public Login(PacedConnection<?> connection, Stage step, Answer answer) {
         this.connection = connection;
         this.step = step;
         this.answer = answer;
     }
 
-    /** By which mechanisms it may try. */
+    /** The mechanisms that are offered to this client. */
     public static List<Mechanism> offeredTo(ConnectionContext context) {
         return context.authenticator().offeredTo(context.peer());
     }
@@ -43,7 +43,7 @@ public final class Login {
         return context.authenticator().acceptsTokens() ? usual + Token.MAX_BYTES : usual;
     }
 
-    /** The mechanism that the client has named; null, and an answer, when it was not offered. */
+    /** Returns the mechanism that the client has named. If it was not offered, refuses the login and returns null. */
     public @Nullable Mechanism chosen(String name) {
         for (Mechanism offered : offeredTo(connection.context())) {
             if (offered.name().equals(name)) {
@@ -54,7 +54,7 @@ public final class Login {
         return null;
     }
 
-    /** Looks at its response. */
+    /** Checks the client's SASL response. */
     public void attempt(Mechanism mechanism, byte[] response) {
         ConnectionContext context = connection.context();
         connection.await(
@@ -77,7 +77,7 @@ public final class Login {
         }
     }
 
-    /** Has a guesser wait: the next guess comes no sooner. */
+    /** Delays the refusal, which slows down password guessing. */
     private void refuseLater(String reason, String mechanism) {
         connection.suspend();
         connection

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * as dropped. Belongs to the connection's loop, but does not refer to the connection, whose memory is free.
  */
 final class OrphanedPublishes implements Publisher.Watcher {
-    /** The memory of this object and its publisher, which the first message pays for. */
+    /** The memory of this object and its publisher, which is charged to the first message. */
     private static final int OVERHEAD_BYTES = 2 << 10;
 
-    /** A new binding can free a message although no alarm has changed. */
+    /** The retry interval. A new binding can unblock a message although no alarm has changed. */
     private static final long RETRY_MILLIS = 1_000;
 
     private record Orphan(Message message, int channel, long bytes) {}
@@ -48,7 +48,10 @@ final class OrphanedPublishes implements Publisher.Watcher {
     private final ArrayDeque<Orphan> orphans = new ArrayDeque<>(1);
     private Timer retry = Timer.NONE;
 
-    /** After a message has found no memory, later ones are dropped too, so that those that arrive have no gaps. */
+    /**
+     * After one message has been dropped for lack of memory, later ones are dropped too, so that the published sequence
+     * has no gaps.
+     */
     private boolean isFull;
 
     OrphanedPublishes(Admission admission) {

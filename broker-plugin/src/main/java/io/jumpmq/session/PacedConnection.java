@@ -12,11 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of a connection that all protocols share: flow control, memory limits and heartbeats.
  *
- * <p>While an answer from another loop is awaited, the connection is suspended: it decodes nothing more, so that a client's
- * commands take effect in the order sent.
+ * <p>While the connection awaits a reply from another loop, it is suspended: it decodes nothing more, so that a
+ * client's commands take effect in the order sent.
  *
- * <p>Unread output delays only its own source. Unread deliveries delay further deliveries, but not the input: a client with a
- * blocking socket acknowledges and publishes before it reads on. Unread answers stop the input, which would add to them.
+ * <p>Output that the client has not read throttles only what produces it. Unread deliveries delay further deliveries
+ * but not the input, because a client with a blocking socket acknowledges and publishes before it reads again. Unread
+ * replies stop the input, which would cause more replies.
  *
  * @param <S> the protocol's states
  */
@@ -34,7 +35,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private final long connectedAtMillis;
     private S state;
 
-    /** How many answers are awaited before more is decoded. */
+    /** The number of replies that must arrive before decoding continues. */
     private int awaited;
 
     private boolean isPaused;
@@ -64,7 +65,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         this.connectedAtMillis = context.loop().wallMillis();
     }
 
-    // What its protocol adds.
+    // Protocol-specific operations.
 
     /** Decodes complete frames until the connection is suspended or closed. */
     protected abstract void decode(ByteBuf in);
@@ -72,7 +73,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** Closes the connection for an error, and sends the reason if the protocol allows that. */
     public abstract void fail(AmqpException failure);
 
-    /** Closes the socket when all that was written has left. */
+    /** Closes the socket once all pending output has been sent. */
     public abstract void close();
 
     /** The heartbeat timeout has expired. */
@@ -81,7 +82,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** Sends a heartbeat. */
     protected abstract void beat();
 
-    // From one state to the next.
+    // State transitions.
 
     protected final S state() {
         return state;
@@ -90,7 +91,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     public final void become(S next) {
         state = next;
         if (isPaused) {
-            context.output().resume(); // A closing connection reads the answer of its client.
+            context.output().resume(); // A closing connection must read its client's reply.
         }
     }
 
@@ -99,9 +100,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     /**
-     * Work has failed for an unreachable queue. If another node may reach it, the connection closes in the next turn.
+     * Handles an operation that failed because a queue is unreachable. If another node may be able to reach the queue,
+     * the connection closes in the next turn, so that the client reconnects.
      *
-     * @return whether it closes
+     * @return whether the connection will close
      */
     final boolean onQueueUnreachable() {
         String cut = context.broker().queues().placement().cutLink();
@@ -112,7 +114,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return isSentAway;
     }
 
-    // Bytes in.
+    // Input.
 
     @Override
     public final void onBytes(ByteBuf in) {
@@ -125,7 +127,12 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         int decodedBytes = offeredBytes - in.readableBytes();
         bytesSinceTick += decodedBytes;
         memory.decoded(
-                decodedBytes, awaitsAlarm() ? 0 : in.readableBytes()); // A read or two must not prolong the alarm.
+                decodedBytes,
+                awaitsAlarm()
+                        ? 0
+                        : in
+                                .readableBytes()); // Input that is blocked by an alarm is not counted, or it would
+                                                   // prolong the alarm.
         tellMemory();
     }
 
@@ -141,7 +148,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         state.onLastBytes(in);
     }
 
-    /** Whether decoding waits: for an answer, for the client to read those that there are, or for the end of an alarm. */
+    /**
+     * Whether decoding waits for a reply from another loop, for the client to read earlier replies, or for the end of
+     * an alarm.
+     */
     @Override
     public final boolean isSuspended() {
         return awaited > 0 || hasUnreadAnswers() || awaitsAlarm();
@@ -162,7 +172,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return unwritten - deliveryBytes > MAX_UNWRITTEN;
     }
 
-    /** Nothing is decoded until as many calls of {@link #resume}. */
+    /** Stops decoding until a matching call of {@link #resume}. Calls may be nested. */
     public final void suspend() {
         awaited++;
     }
@@ -173,7 +183,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         }
     }
 
-    /** Decodes nothing until another thread's result is there, and then goes on with it, unless the connection's state has changed. */
+    /**
+     * Suspends decoding until another thread's result is ready, and then passes it to {@code then}, unless the
+     * connection's state has changed.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The loop receives the failure too.
     final <T> void await(CompletableFuture<T> result, Consumer<T> then) {
         S waiting = state;
@@ -226,7 +239,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return isClientSending;
     }
 
-    // Bytes out.
+    // Output.
 
     /** An output buffer with at least this many writable bytes. */
     public final ByteBuf reserve(int bytes) {
@@ -236,14 +249,14 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     @Override
     public final void onWritable() {
-        tellMemory(); // Of what has left, before more is written: that is how a client is seen to get on.
+        tellMemory(); // Report before writing more, so that the client's progress is visible.
         writeWaiting();
     }
 
     /** Whether a delivery of this size may be written now. If so, the caller writes it. If not, {@link Stage#writeWaiting} follows. */
     public final boolean mayDeliver(int bytes) {
         if (isFull()) {
-            return false; // It will be writable.
+            return false; // onWritable will follow.
         } else if (!memory.mayWrite(bytes)) {
             refusedBytes = Math.min(refusedBytes, bytes);
             memoryWatch.start();
@@ -254,9 +267,9 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return true;
     }
 
-    /** This much more has been written of a delivery that {@link #mayDeliver} allowed earlier. */
+    /** Counts further bytes of a delivery that {@link #mayDeliver} allowed earlier. */
     public final void continuedDelivery(int bytes) {
-        deliveryBytes += bytes + bytes / 8; // With the frames around it.
+        deliveryBytes += bytes + bytes / 8; // The eighth allows for framing.
     }
 
     private void writeWaiting() {
@@ -298,7 +311,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return memory;
     }
 
-    /** The largest message that can be taken: as configured, unless the memory is too small for it. */
+    /** The message size limit: the configured one, or a lower one if the heap is too small. */
     public final MessageSizeLimit sizeLimit() {
         return new MessageSizeLimit(context.settings().maxMessageBytes(), memory.maxBytes());
     }
@@ -307,7 +320,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return sizeLimit().bytes();
     }
 
-    /** To be called when what the connection holds may have changed; too much of it ends the connection. */
+    /**
+     * Reports the connection's buffer usage, and closes the connection if it is excessive. Must be called whenever the
+     * usage may have changed.
+     */
     public final void tellMemory() {
         String excess = memory.report(context.output().unwrittenBytes());
         if (excess != null && !state.isOver()) {
@@ -319,12 +335,12 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         boolean reads = !isFull();
         fail(new AmqpException(ReplyCode.RESOURCE_ERROR, why));
         if (!reads) {
-            close(); // It would not read a goodbye either.
+            close(); // The client would not read a close frame either.
         }
         memory.release();
     }
 
-    // Time.
+    // Timeouts and heartbeats.
 
     /** Sets the negotiated heartbeat times of the client and the server; 0 disables one. */
     public final void agree(long clientMillis, long serverMillis) {
@@ -387,7 +403,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         }
     }
 
-    // For operators.
+    // Accessors and snapshots.
 
     public final ConnectionContext context() {
         return context;

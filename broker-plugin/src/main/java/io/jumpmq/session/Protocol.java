@@ -4,31 +4,34 @@ import io.jumpmq.broker.message.MessageFormat;
 import java.util.List;
 
 /**
- * A protocol that clients may speak on the server's ports. What a client sends first is eight bytes that name the protocol, as
- * all versions of AMQP have it; they choose who makes the connection. Any thread.
+ * A protocol that clients may use on the broker's ports. As in all versions of AMQP, the client's first eight bytes
+ * identify the protocol, which then creates the connection. Implementations are thread-safe.
  */
 public interface Protocol {
-    /** How many bytes a client names its protocol with. */
+    /** The length of a protocol header. */
     int HEADER_BYTES = Long.BYTES;
 
-    /** The name of its version, for the log. */
+    /** The protocol's name and version, for the log. */
     String name();
 
-    /** What a client of it sends first, as a big-endian number; the server answers so who speaks nothing that it knows. */
+    /**
+     * The protocol header as a big-endian number. The broker also sends it to a client whose header it does not
+     * recognise.
+     */
     long header();
 
-    /** Whether a client that begins like this speaks it. */
+    /** Whether this header selects the protocol. */
     default boolean recognizes(long header) {
         return header == header();
     }
 
-    /** How messages of its clients may be encoded; none if it carries no messages. */
+    /** The message formats of this protocol; empty if it carries no messages. */
     List<MessageFormat> formats();
 
     /**
-     * The connection of a client that speaks it. On the connection's loop.
+     * Creates a connection for this protocol. Called on the connection's loop.
      *
-     * @param header what the client has begun with, which the connection is not given again
+     * @param header the protocol header, which has already been consumed from the input
      */
     Connection open(long header, ConnectionContext context);
 }

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A connection whose client has not said yet which protocol it speaks. What comes first decides who goes on with it. */
+/** A connection that awaits the client's protocol header, and then hands over to that protocol's connection. */
 public final class ProtocolNegotiation implements Connection {
     private final List<Protocol> protocols;
     private final ConnectionContext context;
@@ -14,10 +14,10 @@ public final class ProtocolNegotiation implements Connection {
     private boolean closed;
 
     /**
-     * A connection on which nothing was said yet.
+     * Creates a connection that has received nothing yet.
      *
-     * @param protocols at least one; who speaks none of them is told the first one's header
-     * @param chosen given the connection that takes this one's place, before its first bytes
+     * @param protocols at least one; a client with an unknown header is sent the header of the first
+     * @param chosen receives the connection that replaces this one, before that connection gets any bytes
      */
     public ProtocolNegotiation(List<Protocol> protocols, ConnectionContext context, Consumer<Connection> chosen) {
         this.protocols = protocols;

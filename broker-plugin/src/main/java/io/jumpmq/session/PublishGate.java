@@ -46,7 +46,7 @@ public final class PublishGate {
 
         QueuePort[] queues();
 
-        /** Returns false if an alarm still blocks the message. */
+        /** Publishes the message, or returns false if an alarm still blocks it. */
         boolean tryPublish();
     }
 
@@ -62,7 +62,10 @@ public final class PublishGate {
     private @Nullable Runnable onAlarmChange;
     private long parkedBytes;
 
-    /** The parked memory that the undecoded input takes while decoding waits for an alarm. The last read is not counted. */
+    /**
+     * The memory of the undecoded input, counted as parked, while decoding waits for an alarm. The last read is not
+     * counted.
+     */
     private long readAheadBytes;
 
     /** Null until the connection has ended. */
@@ -76,10 +79,10 @@ public final class PublishGate {
     /** The alarm that blocks a message whatever its route is, or empty. */
     private String generalAlarm = "";
 
-    /** A message has begun during the general alarm, and the rest of it stays unread. */
+    /** Whether a message has begun during the general alarm, so that the rest of it stays unread. */
     private boolean isMidMessage;
 
-    /** No further message may be parked. */
+    /** Whether parking has reached its limit, so that decoding must stop. */
     private boolean isFull;
 
     private boolean isBlocked;
@@ -132,7 +135,7 @@ public final class PublishGate {
         orphans.add(message.message(), message.channel());
     }
 
-    /** To be called after {@link #stop}, once the connection's changes of the catalog have been decided. */
+    /** Must be called after {@link #stop}, once the connection's pending catalog changes have been decided. */
     public void publishOrphans() {
         if (orphans != null) {
             orphans.start();
@@ -153,7 +156,7 @@ public final class PublishGate {
         }
     }
 
-    /** {@link CreditAccount#hold}. */
+    /** See {@link CreditAccount#hold}. */
     void hold(long bytes) {
         credit.hold(bytes);
     }
@@ -164,7 +167,10 @@ public final class PublishGate {
         return isWaiting() || awaitsCredit();
     }
 
-    /** A queue with an alarm grants nothing. It blocks the next message to it, but not the acknowledgements before. */
+    /**
+     * A queue under an alarm grants no credit. That blocks the next message to the queue, but must not block the
+     * acknowledgements before it.
+     */
     private boolean awaitsCredit() {
         if (!credit.isBlockedExcept(hasAlarm)) {
             return false;
@@ -176,7 +182,7 @@ public final class PublishGate {
 
     // Alarms.
 
-    /** Called before each read is decoded, so that a message costs no look at the node's state. */
+    /** Caches the node's alarm state before each read is decoded, so that it is not fetched for every message. */
     void readAlarms() {
         node = context.broker().backpressure().congestion();
         if (isSingleNode()) {
@@ -272,7 +278,7 @@ public final class PublishGate {
         }
     }
 
-    /** Called every second. A new binding can free a parked message although no alarm has changed. */
+    /** Called every second, because a new binding can unblock a parked message although no alarm has changed. */
     void onTick() {
         if (isMidMessage || !parked.isEmpty()) {
             retry();
@@ -295,7 +301,7 @@ public final class PublishGate {
 
     private void publishParked() {
         for (Parked next = parked.peek(); next != null; next = parked.peek()) {
-            parked.remove(); // First, because a publish that fails may stop the gate, which orphans the others.
+            parked.remove(); // Removed first: a failing publish may stop the gate, which orphans the others.
             int bytes = next.message().footprint();
             if (!next.tryPublish()) {
                 parked.addFirst(next);

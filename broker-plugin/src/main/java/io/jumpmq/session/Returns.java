@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Deliveries that a channel gives back in one go. Each queue takes its part back in one step and so in its own order:
- * delivery tags tell another one as soon as something was delivered twice.
+ * Collects the deliveries that a channel returns together. Each queue receives its share in one step and so can restore
+ * its own order. Delivery tags do not reflect that order once a message has been redelivered.
  */
 public final class Returns {
     private final Map<Settlement, Map<QueuePort, List<Delivery>>> all = new EnumMap<>(Settlement.class);
@@ -32,7 +32,7 @@ public final class Returns {
                 .add(delivery);
     }
 
-    /** Sends everything to its queue, and is empty. */
+    /** Sends the collected settlements to their queues, and clears them. */
     public void send(Loop from) {
         all.forEach((how, queues) -> queues.forEach((queue, deliveries) -> queue.settle(from, how, deliveries)));
         all.clear();

@@ -3,9 +3,11 @@ package io.jumpmq.session;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** Where a connection is in its life, as far as that is the same in all protocols. A state holds exactly what is known by then. */
+/**
+ * The protocol-independent view of a connection's state. Each state holds only the data that is known at that stage.
+ */
 public interface Stage {
-    /** Whether its client has yet to open the connection: that may not take for ever. */
+    /** Whether the connection is not open yet, so that the handshake timeout applies. */
     default boolean isHandshake() {
         return false;
     }
@@ -20,21 +22,21 @@ public interface Stage {
         return false;
     }
 
-    /** The client may have read something: what waits for that goes on. */
+    /** Writes the output that was waiting for the client to read. */
     default void writeWaiting() {}
 
-    /** To be called about every second. */
+    /** Must be called about once a second. */
     default void onTick(long nowMillis) {}
 
-    /** {@link Connection#onLastBytes}. */
+    /** See {@link Connection#onLastBytes}. */
     default void onLastBytes(ByteBuf in) {}
 
-    /** Gives back all that belongs to this connection alone, then goes on. */
+    /** Releases the connection's exclusive resources, and then runs {@code then}. */
     default void release(Runnable then) {
         then.run();
     }
 
-    /** For operators; null when it is not open. */
+    /** Returns a snapshot for the management API, or null if the connection is not open. */
     default @Nullable ConnectionInfo describe(ConnectionInfo.Socket socket) {
         return null;
     }

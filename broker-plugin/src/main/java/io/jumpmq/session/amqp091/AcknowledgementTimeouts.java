@@ -7,7 +7,7 @@ import io.jumpmq.session.Departure;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Looks for deliveries of one channel that wait too long for their acknowledgement. */
+/** Enforces the consumer timeout for the unacknowledged deliveries of one channel. */
 final class AcknowledgementTimeouts {
     private static final long LOOK_MILLIS = 60_000;
     private static final long NEVER = Long.MAX_VALUE;
@@ -23,7 +23,7 @@ final class AcknowledgementTimeouts {
         this.unacked = unacked;
     }
 
-    /** A queue's message begins to wait. */
+    /** Starts the timeout of a new delivery. */
     void delivered(Unacked.Source source, long nowMillis) {
         nextLookMillis = Math.min(nextLookMillis, Math.min(nowMillis + LOOK_MILLIS, due(nowMillis, source)));
     }
@@ -33,7 +33,10 @@ final class AcknowledgementTimeouts {
         return timeout == 0 ? NEVER : deliveredMillis + timeout;
     }
 
-    /** Looks if it is time to; now and then for all, as a policy may have changed. */
+    /**
+     * Checks the deliveries when a timeout is due, and also once a minute, because a policy may have changed the
+     * timeout.
+     */
     void onTick(long nowMillis) {
         if (nowMillis < nextLookMillis) {
             return;
@@ -50,7 +53,7 @@ final class AcknowledgementTimeouts {
         late.forEach(this::timeOut);
     }
 
-    /** As RabbitMQ: the whole channel ends, but of a quorum queue's consumers that one alone. */
+    /** Closes the whole channel, or for a quorum queue cancels only the consumer, as RabbitMQ does. */
     private void timeOut(long tag, Unacked delivery) {
         if (!channel.isOpen() || delivery.isTakenBack()) {
             return;

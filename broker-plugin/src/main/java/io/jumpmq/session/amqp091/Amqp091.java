@@ -6,11 +6,11 @@ import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.Protocol;
 import java.util.List;
 
-/** AMQP 0-9-1. */
+/** The AMQP 0-9-1 protocol. */
 public final class Amqp091 implements Protocol {
     private static final long HEADER = 0x414d515000000901L;
 
-    /** What clients of AMQP 0-9 send; like RabbitMQ we take them for clients of 0-9-1. */
+    /** The header of AMQP 0-9. Like RabbitMQ, the broker treats such clients as 0-9-1 clients. */
     private static final long HEADER_0_9 = 0x414d515001010009L;
 
     @Override

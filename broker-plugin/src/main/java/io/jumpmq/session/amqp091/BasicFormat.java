@@ -10,9 +10,11 @@ import io.jumpmq.value.MessageProperties;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Messages of AMQP 0-9-1: the property flags and values of a content header frame, and a body that is nothing but its payload. */
+/**
+ * The AMQP 0-9-1 message format. The header is the property flags and values of a content header frame, and the body is
+ * the bare payload.
+ */
 public final class BasicFormat implements MessageFormat {
-    /** The only one. */
     public static final BasicFormat INSTANCE = new BasicFormat();
 
     private BasicFormat() {}
@@ -27,7 +29,7 @@ public final class BasicFormat implements MessageFormat {
         return new BasicHeader(encoded);
     }
 
-    /** A header that says this. */
+    /** Encodes these properties as a header. */
     public MessageHeader header(MessageProperties properties) {
         return new BasicHeader(PropertiesCodec.encode(properties));
     }

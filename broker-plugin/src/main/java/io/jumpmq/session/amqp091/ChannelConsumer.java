@@ -15,9 +15,9 @@ import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.value.FieldTable;
 import java.util.OptionalLong;
 
-/** A consumer as its channel sees it. */
+/** The channel's side of a consumer. */
 final class ChannelConsumer implements Subscriber, Unacked.Source {
-    /** Written bytes are told to the queue once they are this much, not for each message. */
+    /** Written bytes are reported to the queue in batches of this size, not for each message. */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
     private final QueueRecord queueRecord;
@@ -28,7 +28,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private final FieldTable arguments;
     private final OptionalLong ownTimeoutMillis;
 
-    /** What its queue knows it by. */
+    /** The number by which the queue identifies this consumer. */
     private final long number;
 
     private final Receiver<ConsumeOutcome> outcomes;
@@ -39,36 +39,41 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     private int prefetch;
 
-    /** Given to the queue, and neither used by a delivery nor returned. */
+    /** Credit that was given to the queue, and has been neither used by a delivery nor returned. */
     private int credit;
 
-    /** The exchange of the last delivery, which is mostly that of the next, too. */
+    /** The exchange of the last delivery, cached because the next delivery usually has the same one. */
     private String exchange = "";
 
     private byte[] exchangeBytes = {};
 
-    /** Whether what the queue delivers has used up credit: it has been told to need it, and has said that it does. */
+    /** Whether deliveries use up credit. This changes only when the queue has confirmed the change. */
     private boolean needsCredit;
 
-    /** Whether it took too long to acknowledge and was cancelled for that: what is on its way to it goes back. */
+    /**
+     * Whether the consumer was cancelled for a consumer timeout. Deliveries still in flight then return to the queue.
+     */
     private boolean expelled;
 
-    /** Whether its client has sent basic.cancel. */
+    /** Whether the client has sent basic.cancel. */
     private boolean isStopping;
 
-    /** How many deliveries were written to its client. */
+    /** The number of deliveries written to the client. */
     private long deliveryCount;
 
-    /** The highest tag that it has acknowledged or discarded. Its application has also seen all earlier deliveries. */
+    /**
+     * The highest tag that the consumer has acknowledged or discarded. Its application has therefore seen all earlier
+     * deliveries.
+     */
     private long finishedTag;
 
-    /** Handed to the socket and not told to the queue yet. */
+    /** Bytes written to the socket and not yet reported to the queue. */
     private int writtenBytes;
 
     /**
-     * Subscribes.
+     * Subscribes to the queue.
      *
-     * @param outcomes told what came of that
+     * @param outcomes receives the result of the subscription
      */
     ChannelConsumer(
             ChannelConsuming consuming,
@@ -155,7 +160,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return deliveryTag > finishedTag;
     }
 
-    /** Stops further deliveries until {@link #resume}, provided that the queue awaits a settlement from it. */
+    /** Stops further deliveries until {@link #resume}, provided that the consumer has an unsettled delivery. */
     void pause() {
         queue.setPrefetch(loop, number, 1);
     }
@@ -173,12 +178,12 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         queue.setPrefetch(loop, number, prefetch);
     }
 
-    /** Has the queue need credit, or no longer. What it delivered before that is still on its way. */
+    /** Tells the queue whether deliveries need credit. Deliveries made under the old rule may still be in flight. */
     void limit(boolean limited) {
         queue.requireCredit(loop, number, limited);
     }
 
-    /** Gives the queue credit for one message more, to be used now. */
+    /** Gives the queue credit for one message, which it must use at once or return. */
     void giveCredit() {
         credit++;
         queue.credit(loop, number, 1, true);
@@ -192,7 +197,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         credit -= count;
     }
 
-    /** For operators. */
+    /** Returns a snapshot for the management API. */
     ConsumerInfo describe(ConnectionContext context) {
         return new ConsumerInfo(
                 queueRecord,
@@ -205,7 +210,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
                 arguments);
     }
 
-    /** An exchange's name as it goes out. */
+    /** Returns an exchange name in UTF-8. */
     byte[] encoded(String name) {
         if (!name.equals(exchange)) {
             exchange = name;
@@ -214,14 +219,14 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return exchangeBytes;
     }
 
-    /** Notes that a delivery went to the socket. Returns whether there is enough for {@link #returnWindow}. */
+    /** Records a delivery that was written to the socket. Returns whether {@link #returnWindow} is due. */
     boolean wrote(int bytes) {
         deliveryCount++;
         writtenBytes += bytes;
         return writtenBytes >= RETURN_AT_BYTES;
     }
 
-    /** Tells the queue what went, if it is worth a word. */
+    /** Reports the written bytes to the queue, if there are enough for a batch. */
     void returnWindow() {
         if (writtenBytes >= RETURN_AT_BYTES) {
             queue.written(loop, number, writtenBytes);
@@ -229,7 +234,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         }
     }
 
-    // What the queue says.
+    // Callbacks from the queue.
 
     @Override
     public void subscribed(ConsumeOutcome outcome) {

@@ -34,7 +34,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A channel's consumers, and what is delivered to them. Belongs to its connection's loop. */
+/** Manages a channel's consumers and writes their deliveries. Belongs to its connection's loop. */
 final class ChannelConsuming {
     private static final byte[] NO_EXCHANGE = {};
 
@@ -48,20 +48,23 @@ final class ChannelConsuming {
     private final Loop loop;
     private final Map<String, ChannelConsumer> consumers = new LinkedHashMap<>();
 
-    /** Deliveries for which the client has to read others first. */
+    /** Deliveries that cannot be written until the client has read earlier output. */
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
-    /** Queues that get back what was on its way when the channel closed. */
+    /** Queues to which deliveries were returned that arrived after the channel had closed. */
     private final Set<QueuePort> late = new LinkedHashSet<>();
 
     private int consumerPrefetch;
     private boolean windowsDue;
 
-    /** Whether a consumer has something to tell its queue: else none is asked, of however many. */
+    /** Whether any consumer has written bytes to report. This avoids visiting all consumers after each write. */
     private boolean owesWindows;
 
     private record Waiting(ChannelConsumer consumer, Delivery delivery) {
-        /** What it holds that its queue does not count any more. */
+        /**
+         * The bytes that the connection must account for, because the queue no longer counts an auto-acknowledged
+         * delivery.
+         */
         int heldBytes() {
             return consumer.noAck() ? delivery.message().footprint() : 0;
         }
@@ -95,7 +98,7 @@ final class ChannelConsuming {
                 .toList();
     }
 
-    // Consumers come and go.
+    // Subscribing and cancelling.
 
     void onConsume(Method.BasicConsume consume) {
         if (consume.queue().equals(ReplyAddresses.PSEUDO_QUEUE)) {
@@ -177,7 +180,10 @@ final class ChannelConsuming {
         settling.rejects().onCancel(consumer);
     }
 
-    /** The queue serves a consumer no more. A client that cannot be told that it waits in vain loses its channel. */
+    /**
+     * Handles a cancellation by the queue. If the queue is unreachable and the client does not support consumer cancel
+     * notifications, the channel is closed.
+     */
     void onCancelled(ChannelConsumer consumer, Cancellation why) {
         if (!consumers.remove(consumer.tag(), consumer) || !channel.isOpen()) {
             return;
@@ -193,7 +199,7 @@ final class ChannelConsuming {
         }
     }
 
-    /** Cancels a consumer and gives back what it holds. */
+    /** Cancels a consumer and returns its deliveries to the queue. */
     void expel(ChannelConsumer consumer, Departure departure) {
         settling.rejects().fail();
         HandBack handBack = new HandBack(loop, departure);
@@ -220,7 +226,7 @@ final class ChannelConsuming {
         prefetch.gone(consumer);
     }
 
-    // Limits.
+    // Prefetch limits.
 
     void onQos(Method.BasicQos qos) {
         if (qos.prefetchSize() != 0) {
@@ -232,7 +238,7 @@ final class ChannelConsuming {
                 consumers.values().forEach(consumer -> consumer.setPrefetch(consumerPrefetch));
             }
         }
-        limit(qos.global() ? qos.prefetchCount() : 0); // As in RabbitMQ, the other kind of bound ends this one.
+        limit(qos.global() ? qos.prefetchCount() : 0); // As in RabbitMQ, a per-consumer limit clears the global one.
         channel.send(new Method.BasicQosOk());
     }
 
@@ -276,7 +282,7 @@ final class ChannelConsuming {
             try {
                 write(consumer, delivery);
             } catch (OutOfMemoryError e) {
-                await(consumer, delivery); // So that it goes back to its queue with the others.
+                await(consumer, delivery); // The waiting deliveries are returned to their queues.
                 connection.outOfMemory(e);
             }
         }
@@ -292,18 +298,18 @@ final class ChannelConsuming {
         connection.keep(last.heldBytes());
     }
 
-    /** Goes on with the deliveries that wait, as far as the client has read others. */
+    /** Writes as many waiting deliveries as the output limit allows. */
     void writeWaiting() {
         while (!waiting.isEmpty()
                 && connection.mayDeliver(waiting.element().delivery.message().footprint())) {
             Waiting next = waiting.element();
-            write(next.consumer, next.delivery); // If there is no memory for that, it still waits.
+            write(next.consumer, next.delivery); // If this runs out of memory, the delivery stays in the list.
             connection.keep(-next.heldBytes());
             waiting.remove();
         }
     }
 
-    /** A consumer leaves: what it was delivered goes before the word that it has left. */
+    /** Writes all waiting deliveries of a cancelled consumer, so that they precede basic.cancel or basic.cancel-ok. */
     private void writeAllOf(ChannelConsumer consumer) {
         waiting.removeIf(next -> {
             boolean isIts = next.consumer == consumer;
@@ -363,7 +369,10 @@ final class ChannelConsuming {
         connection.tellMemory();
     }
 
-    /** Tells the queues what was written, unless the socket is full: then {@link ConnectionMachine#onWritable} does. */
+    /**
+     * Reports the written bytes to the queues. If the socket is full, {@link ConnectionMachine#onWritable} does so
+     * later.
+     */
     void returnWindows() {
         if (owesWindows && connection.output().isWritable()) {
             owesWindows = false;
@@ -371,7 +380,7 @@ final class ChannelConsuming {
         }
     }
 
-    // The end.
+    // Closing.
 
     /** See {@link Departure#include}. */
     void includeIn(Departure departure) {
@@ -387,7 +396,7 @@ final class ChannelConsuming {
         return consumer != null && consumers.get(consumer.tag()) != consumer;
     }
 
-    /** Consumers leave, and what was not acknowledged returns to its queue. Goes on after that. */
+    /** Cancels the consumers, returns unacknowledged deliveries to their queues, and then runs {@code then}. */
     void close(Departure departure, Runnable then) {
         settling.rejects().fail();
         HandBack handBack = new HandBack(loop, departure);
@@ -413,7 +422,10 @@ final class ChannelConsuming {
         send(handBack, departure, then);
     }
 
-    /** What had been on its way is back, too, when its queues answer once more. */
+    /**
+     * Sends the hand-back, and repeats the round trip to any queue whose deliveries were still in flight, until those
+     * are back too.
+     */
     private void send(HandBack handBack, Departure departure, Runnable then) {
         if (handBack.isEmpty()) {
             then.run();

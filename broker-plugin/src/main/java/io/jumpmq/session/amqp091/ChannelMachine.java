@@ -17,13 +17,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One channel of a connection: its methods and contents come in and go to that part of it which carries them out. Belongs to
- * its connection's loop.
+ * The state machine of one channel. It dispatches methods and content frames to the classes that handle them. Belongs
+ * to its connection's loop.
  */
 final class ChannelMachine {
     private enum State {
         OPEN,
-        /** channel.close was sent; all but its answer is ignored. */
+        /** The broker has sent channel.close, and ignores everything but channel.close-ok and channel.close. */
         CLOSING,
         CLOSED
     }
@@ -86,7 +86,7 @@ final class ChannelMachine {
         return replies.addresses();
     }
 
-    /** {@link ChannelTopology#queueName}. */
+    /** See {@link ChannelTopology#queueName}. */
     String queueName(String name) {
         return topology.queueName(name);
     }
@@ -95,9 +95,12 @@ final class ChannelMachine {
         return connection.guarded(number, receiver);
     }
 
-    // Frames in.
+    // Incoming frames.
 
-    /** Whether a method is one of those that {@link ChannelTopology#isChange} knows, and comes where it may. */
+    /**
+     * Whether the frame is a {@linkplain ChannelTopology#isChange topology change}, and the channel is ready for a
+     * method.
+     */
     boolean asksForChange(InboundFrames frame) {
         frame.requireKnown();
         return isOpen() && content.expectsMethod() && topology.isChange(frame.method());
@@ -229,7 +232,7 @@ final class ChannelMachine {
         throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "channel is not transactional");
     }
 
-    // What its connection tells it.
+    // Calls from the connection.
 
     void onTick(long nowMillis) {
         if (isOpen()) {
@@ -237,13 +240,13 @@ final class ChannelMachine {
         }
     }
 
-    /** The client has read, and more may be written. */
+    /** Called when the socket becomes writable again. */
     void onWritable() {
         consuming.writeWaiting();
         consuming.returnWindows();
     }
 
-    // The end.
+    // Closing.
 
     /** Throws ACCESS_REFUSED if the user may no longer read the queue of one of its consumers. */
     void requireConsumersPermitted() {
@@ -254,7 +257,7 @@ final class ChannelMachine {
                         Operation.READ, consumer.queue().name()));
     }
 
-    /** A mistake ends this channel; the connection and its other channels go on. */
+    /** Closes this channel with an error. The connection stays open unless the reply code is a connection error. */
     void fail(AmqpException failure, int methodId) {
         fail(failure, methodId, Departure.after(connection.context(), failure));
     }
@@ -278,8 +281,8 @@ final class ChannelMachine {
     }
 
     /**
-     * Gives back all that it holds: consumers leave, and what was not acknowledged returns to its queue. Goes on when it is
-     * there, so that whoever is told that a channel is closed finds its messages.
+     * Cancels the consumers and returns unacknowledged deliveries to their queues. Runs {@code then} only once the
+     * queues have them, so that a client that sees the channel closed finds its messages requeued.
      */
     void close(Departure departure, Runnable then) {
         if (!isOpen()) {
@@ -294,7 +297,7 @@ final class ChannelMachine {
         consuming.close(departure, then);
     }
 
-    /** For operators. */
+    /** Returns a snapshot for the management API. */
     ChannelInfo describe() {
         return new ChannelInfo(
                 number,
@@ -311,7 +314,7 @@ final class ChannelMachine {
                 List.of());
     }
 
-    // Frames out.
+    // Outgoing frames.
 
     void answer(@Nullable Method method) {
         if (method != null && isOpen()) {

@@ -1,12 +1,12 @@
 package io.jumpmq.session.amqp091;
 
-/** What a channel owes its client for what it publishes and settles. */
+/** A channel's mode: plain, publisher confirms or transactions. */
 sealed interface ChannelMode permits ChannelMode.Plain, ConfirmMode, TransactionMode {
-    /** Nothing. */
+    /** Neither confirms nor transactions. */
     enum Plain implements ChannelMode {
         PLAIN
     }
 
-    /** The channel ends: what has not happened never will. */
+    /** Called when the channel closes. Work that is still pending is abandoned. */
     default void close() {}
 }

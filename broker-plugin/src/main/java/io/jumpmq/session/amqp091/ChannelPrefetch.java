@@ -3,25 +3,26 @@ package io.jumpmq.session.amqp091;
 import java.util.ArrayDeque;
 
 /**
- * A channel's own prefetch limit, which its consumers share. What is outstanding is counted all the time, so that a limit
- * holds from the moment it is set; while there is one, queues need credit for each delivery. As in RabbitMQ,
- * consumers that need not acknowledge wait while the limit is reached, too, though their deliveries do not count; what was
- * fetched counts when the limit is set, and is free afterwards.
+ * The prefetch limit that all consumers of a channel share (global QoS). Unsettled deliveries are always counted, so a
+ * limit applies from the moment it is set. While there is a limit, queues need credit for each delivery.
+ *
+ * <p>As in RabbitMQ, auto-acknowledging consumers also wait while the limit is reached, although their deliveries do
+ * not count. A basic.get delivery counts only if it was already unsettled when the limit was set.
  */
 final class ChannelPrefetch {
-    /** 0: none. */
+    /** 0 for no limit. */
     private int limit;
 
-    /** Delivered to consumers and not settled. */
+    /** The number of unsettled deliveries to consumers. */
     private int delivered;
 
-    /** Fetched before the limit was set, and not settled. */
+    /** The number of unsettled basic.get deliveries from before the limit was set. */
     private int fetched;
 
-    /** Deliveries below this tag were there when the limit was set. */
+    /** Deliveries below this tag were made before the limit was set. */
     private long limitedFromTag;
 
-    /** Given to queues, and neither used by a delivery nor returned. */
+    /** Credit that was given to queues, and has been neither used by a delivery nor returned. */
     private int credit;
 
     private final ArrayDeque<ChannelConsumer> wanting = new ArrayDeque<>(0);
@@ -35,10 +36,10 @@ final class ChannelPrefetch {
     }
 
     /**
-     * Sets another limit.
+     * Changes the limit.
      *
-     * @param outstanding how many deliveries, fetched ones among them, are not settled
-     * @param nextTag of the next one
+     * @param outstanding the number of unsettled deliveries, including those of basic.get
+     * @param nextTag the tag of the next delivery
      */
     void limit(int newLimit, int outstanding, long nextTag) {
         if (limit == 0) {
@@ -54,20 +55,20 @@ final class ChannelPrefetch {
         giveCredit();
     }
 
-    /** A queue could not use so much of the credit that it got for a consumer. */
+    /** Takes back credit that a queue could not use for a consumer. */
     void returned(ChannelConsumer consumer, int count) {
         consumer.useCredit(count);
         credit -= count;
         giveCredit();
     }
 
-    /** A consumer's queue serves it no more: it wants nothing, and its credit is free. */
+    /** Drops the credit requests of a cancelled consumer, and frees its credit. */
     void gone(ChannelConsumer consumer) {
         wanting.removeIf(one -> one == consumer);
         returned(consumer, consumer.credit());
     }
 
-    /** Something arrived for a consumer. */
+    /** Counts a delivery to a consumer. */
     void delivered(ChannelConsumer consumer) {
         if (consumer.needsCredit()) {
             consumer.useCredit(1);
@@ -80,12 +81,12 @@ final class ChannelPrefetch {
         }
     }
 
-    /** A delivery to a consumer was settled; {@link #giveCredit} has to follow. */
+    /** Records that a delivery to a consumer was settled. The caller must then call {@link #giveCredit}. */
     void settledDelivery() {
         delivered--;
     }
 
-    /** As {@link #settledDelivery}, for what was fetched. */
+    /** Like {@link #settledDelivery}, for a basic.get delivery. */
     void settledFetched(long tag) {
         if (tag < limitedFromTag && fetched > 0) {
             fetched--;

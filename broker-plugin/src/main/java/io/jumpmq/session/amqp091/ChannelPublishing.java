@@ -34,7 +34,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What a channel publishes, from basic.publish on. Belongs to its connection's loop. */
+/** Handles a channel's publishes, from basic.publish to the confirm or return. Belongs to its connection's loop. */
 final class ChannelPublishing {
     /** Ten years, in milliseconds. */
     private static final BigInteger MAX_EXPIRATION = BigInteger.valueOf(315_360_000_000L);
@@ -49,18 +49,18 @@ final class ChannelPublishing {
     private final Publication.Settlement mandatoryConfirmed = this::onMandatoryConfirmed;
     private final Publication.Settlement mandatorySettled = this::onMandatorySettled;
 
-    /** Of the publish that waits for its content. */
+    /** The arguments of the basic.publish whose content is being received. */
     private final PublishArguments arguments = new PublishArguments();
 
-    /** Where the last one went, good for the same name while nothing has changed. */
+    /** The target of the last publish. It stays valid while the exchange name and the routing version are the same. */
     private @Nullable Target target;
 
     /**
      * An exchange to which the user may publish.
      *
-     * @param topics null: with any routing key
+     * @param topics the topic permissions to check; null if every routing key is allowed
      */
-    @SuppressWarnings("ArrayRecordComponent") // Told from others by its identity.
+    @SuppressWarnings("ArrayRecordComponent") // The array is compared by identity.
     private record Target(
             byte[] name,
             long version,
@@ -81,13 +81,13 @@ final class ChannelPublishing {
         this.publisher = connection.newPublisher();
     }
 
-    /** The arguments of basic.publish; {@link #publish} follows when the content is there. */
+    /** Reads the arguments of basic.publish. {@link #publish} follows when the content is complete. */
     void onPublish(ByteBuf in, int index, int length) {
         connection.gate().beginPublish();
         arguments.read(in, index, length);
     }
 
-    /** A whole content has come. */
+    /** Routes and publishes a message whose content is complete. */
     void publish(ContentAssembly content) {
         Target to = target();
         Message message =
@@ -237,7 +237,7 @@ final class ChannelPublishing {
         channel.<Message>guarded(returned -> writer.giveBack(returned, why)).receive(DeadLetter.forClients(message));
     }
 
-    /** Publishes a message of a transaction: to those queues that still, or again, have these names. */
+    /** Publishes a message of a committed transaction to the queues that now have the names to which it was routed. */
     void commit(
             ExchangeRecord exchange,
             Message message,
@@ -245,7 +245,7 @@ final class ChannelPublishing {
             List<String> names,
             long routingVersion,
             TransactionMode.Commit commit) {
-        // The default exchange knows queues by their names, too: those that came since as well.
+        // The default exchange routes by name, so routing again also finds a queue that was declared since the publish.
         QueuePort[] queues = exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                         || !publisher.mayKeepRoute(exchange, message, routingVersion)
                 ? publisher.reroute(exchange, message)
@@ -278,7 +278,9 @@ final class ChannelPublishing {
         return queues.toArray(QueuePort[]::new);
     }
 
-    /** Sends a direct reply, and goes on. A mandatory one is returned first if its requester is gone. */
+    /**
+     * Sends a direct reply, and then runs {@code then}. A mandatory reply whose requester is gone is returned first.
+     */
     private void reply(ExchangeRecord exchange, Message message, boolean mandatory, Runnable then) {
         ReplyAddresses addresses = replies.addresses();
         connection.gate().spend(message, addresses);
@@ -314,7 +316,9 @@ final class ChannelPublishing {
         return found;
     }
 
-    /** Properties as they go on: direct replies get an address. */
+    /**
+     * Validates user_id and expiration, and replaces the direct reply-to pseudo-queue with the channel's reply address.
+     */
     private MessageHeader admitted(MessageHeader header) {
         int present = PropertiesCodec.flags(header.encoded());
         if ((present & (PropertiesCodec.USER_ID | PropertiesCodec.EXPIRATION | PropertiesCodec.REPLY_TO)) == 0) {
@@ -340,7 +344,7 @@ final class ChannelPublishing {
                 : header;
     }
 
-    /** What is wrong with an expiration, in RabbitMQ's words; null when nothing is. */
+    /** Returns RabbitMQ's error text for an invalid expiration, or null if it is valid. */
     private static @Nullable String whyNoMillis(String text) {
         int digits = text.startsWith("-") ? 1 : 0;
         int end = digits;
@@ -359,7 +363,7 @@ final class ChannelPublishing {
         return value.compareTo(MAX_EXPIRATION) > 0 ? "{value_too_large," + value + "}" : null;
     }
 
-    // What queues answer.
+    // Publish outcomes from the queues.
 
     private void onConfirmed(Publication publication, PublishOutcome outcome) {
         if (channel.isOpen() && channel.mode() instanceof ConfirmMode confirms) {
@@ -379,7 +383,7 @@ final class ChannelPublishing {
         }
     }
 
-    /** A queue that cannot be reached, or was deleted, is as good as none. */
+    /** Returns a mandatory message to the client as unroutable if its queue is unreachable or was deleted. */
     private boolean returnIfUnrouted(Publication publication, PublishOutcome outcome) {
         boolean isUnrouted = outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.DELETED;
         if (!isUnrouted || !channel.isOpen()) {

@@ -16,7 +16,7 @@ import io.jumpmq.session.Returns;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** What a channel fetches, and what it says of what it was delivered. Belongs to its connection's loop. */
+/** Handles a channel's basic.get, acknowledgements and rejections. Belongs to its connection's loop. */
 final class ChannelSettling {
     private final ChannelMachine channel;
     private final OpenConnection connection;
@@ -65,12 +65,12 @@ final class ChannelSettling {
         return unacked.nextTag();
     }
 
-    /** The tag of a delivery that counts as acknowledged. */
+    /** Allocates a tag for a delivery that needs no acknowledgement. */
     long skip() {
         return unacked.skip();
     }
 
-    /** Keeps a delivery until it is acknowledged, by the tag that it gets. */
+    /** Records an unacknowledged delivery, and returns its tag. */
     long hold(Unacked.Source source, Delivery delivery) {
         long now = loop.nowMillis();
         connection.ackBarrier().delivered(source.queueRecord());
@@ -82,22 +82,22 @@ final class ChannelSettling {
                 connection.ackBarrier().deliveries().add(delivery.message())));
     }
 
-    /** Keeps a delivery again that a transaction was to settle. */
+    /** Marks a delivery as unacknowledged again, because the transaction that settled it was not committed. */
     void putBack(long tag, Unacked delivery) {
         unacked.putBack(tag, delivery);
     }
 
-    /** Tells all that are kept, the oldest first. */
+    /** Visits all unacknowledged deliveries, oldest first. */
     void forEach(UnackedDeliveries.Taker<Unacked> visitor) {
         unacked.forEach(visitor);
     }
 
-    /** Gives up all that are kept. */
+    /** Removes all unacknowledged deliveries, and passes each to the taker. */
     void takeAll(UnackedDeliveries.Taker<Unacked> taker) {
         unacked.takeUpTo(unacked.nextTag() - 1, taker);
     }
 
-    // Getting.
+    // basic.get.
 
     void onGet(Method.BasicGet get) {
         String name = channel.queueName(get.queue());
@@ -143,9 +143,9 @@ final class ChannelSettling {
         }
     }
 
-    // Settling.
+    // Acknowledgements and rejections.
 
-    /** The client settles one delivery, or all up to it. */
+    /** Settles one delivery or, with {@code multiple}, all deliveries up to and including the tag. */
     void settle(long tag, boolean multiple, Settlement how) {
         if (multiple) {
             if (tag != 0 && !unacked.holds(tag)) {
@@ -203,7 +203,7 @@ final class ChannelSettling {
         return new AmqpException(ReplyCode.PRECONDITION_FAILED, "unknown delivery tag " + Long.toUnsignedString(tag));
     }
 
-    /** Settles one of those that are settled together; {@link #settled} has to follow. */
+    /** Settles one delivery of a batch. The caller must call {@link #settled} after the last one. */
     void settleNow(long tag, Unacked held, Settlement how) {
         held.hold().release();
         if (held.isTakenBack()) {
@@ -229,7 +229,7 @@ final class ChannelSettling {
         prefetch.giveCredit();
     }
 
-    /** Has everything delivered again. */
+    /** Handles basic.recover: requeues all unacknowledged deliveries. */
     void recover(boolean requeue) {
         if (!requeue) {
             throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "requeue=false");

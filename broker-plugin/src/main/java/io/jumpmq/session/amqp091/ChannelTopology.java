@@ -23,7 +23,7 @@ import io.jumpmq.value.ReplyCode;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a channel's methods do to exchanges, queues and bindings. Belongs to its connection's loop. */
+/** Handles a channel's methods on exchanges, queues and bindings. Belongs to its connection's loop. */
 final class ChannelTopology {
     private static final QueueStat NEW = new QueueStat(0, 0, 0, null, 0);
 
@@ -37,8 +37,8 @@ final class ChannelTopology {
     }
 
     /**
-     * Whether a method only asks for a change, and may be looked at before those that were asked for earlier are made: what it depends on
-     * is the same before and after them.
+     * Whether a method only requests a catalog change and may be pipelined. That is so if its checks give the same
+     * result before and after the pending changes are applied.
      */
     boolean isChange(Method method) {
         if (method instanceof Method.QueueDeclare declare) {
@@ -59,12 +59,15 @@ final class ChannelTopology {
         return method instanceof Method.ExchangeUnbind unbind && isFreeOfTopics(unbind.source());
     }
 
-    /** Else the exchange's type says whether the user may bind with any key. */
+    /**
+     * Whether the user has no topic permissions for the exchange. If there are any, the check depends on the exchange's
+     * type, which a pending change may alter.
+     */
     private boolean isFreeOfTopics(String exchange) {
         return connection.authorization().hasNoTopics(exchange);
     }
 
-    /** Carries a method out, if it is one of these. */
+    /** Handles a topology method, or returns false for any other method. */
     boolean onMethod(Method method) {
         if (method instanceof Method.QueueDeclare declare) {
             onQueueDeclare(declare);
@@ -116,7 +119,7 @@ final class ChannelTopology {
 
     // Queues.
 
-    /** Declaring a reply address tells whether somebody still waits there. */
+    /** Handles queue.declare of a direct reply address, which tests whether the requester is still consuming. */
     private void onReplyDeclare(String name, boolean nowait) {
         if (name.equals(ReplyAddresses.PSEUDO_QUEUE)) {
             answerReplyDeclare(name, nowait);
@@ -164,7 +167,7 @@ final class ChannelTopology {
         }
         connection.authorization().requireQueueDeclaration(name, declare.arguments());
         connection.context().broker().counters().events().count(NodeCounters.Event.QUEUE_DECLARED);
-        lastQueue = name; // Whatever comes next may mean it; if it is refused, nothing does on this channel.
+        lastQueue = name; // Set early for pipelined methods; a refusal closes the channel anyway.
         Command.DeclareQueue command = new Command.DeclareQueue(
                 connection.vhost().name(),
                 name,
@@ -241,7 +244,7 @@ final class ChannelTopology {
         channel.answer(nowait ? null : new Method.QueueDeclareOk(queue, stat.ready(), stat.consumers()));
     }
 
-    /** Receives what a queue answers; that it cannot be reached ends the channel. */
+    /** Returns a receiver for a queue's reply. If the queue is unreachable, the channel is closed. */
     private <R> Receiver<QueueReply<R>> awaiting(QueueRecord queue, int methodId, Receiver<R> then) {
         return connection.awaiting(channel.number(), reply -> {
             connection.during(methodId);
@@ -302,7 +305,7 @@ final class ChannelTopology {
         return lastQueue;
     }
 
-    /** Queue and key both left out: the key, too, is the last queue's name. */
+    /** If both the queue name and the routing key are empty, the key is the name of the last declared queue. */
     private String keyOf(String queue, String key) {
         return queue.isEmpty() && key.isEmpty() ? lastQueue : key;
     }
@@ -412,7 +415,7 @@ final class ChannelTopology {
         }
     }
 
-    /** Has the catalog changed, durably if that is to be answered. */
+    /** Submits a catalog change. If the client expects a reply, the change is made durable first. */
     private void change(Command command, int methodId, boolean answered, Runnable then) {
         connection.change(channel, command, methodId, answered, (outcome, reply) -> reply.accept(then));
     }

@@ -5,12 +5,15 @@ import io.jumpmq.broker.queue.port.ConfirmWindow;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.metrics.ChannelCounters;
 
-/** A channel that confirms what it publishes: in a batch, when the turn ends. */
+/** Publisher confirms for one channel. They are sent in a batch at the end of the loop's turn. */
 final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
-    /** So many confirms that have overtaken others are told at once, a frame each. */
+    /** Up to this many out-of-order confirms are sent at once, each in its own frame. */
     static final int FEW = 16;
 
-    /** More wait so long at most: the queues of a ring answer one after the other, and then one frame does for all. */
+    /**
+     * How long a larger number of out-of-order confirms may wait. A ring's queues answer one after another, so after a
+     * short wait one frame can confirm all messages.
+     */
     private static final long OVERTAKING_MILLIS = 1;
 
     private final ChannelMachine channel;
@@ -26,7 +29,7 @@ final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
         this.counters = counters;
     }
 
-    /** The number of the next message. */
+    /** Allocates the sequence number of the next message. */
     long open() {
         return window.open();
     }
@@ -62,7 +65,7 @@ final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
         }
     }
 
-    /** What is settled is told before the channel's last word. */
+    /** Sends the confirms that are ready before the channel closes. */
     @Override
     public void close() {
         flush();

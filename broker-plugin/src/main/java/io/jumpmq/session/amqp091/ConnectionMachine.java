@@ -15,25 +15,26 @@ import io.netty.buffer.ByteBuf;
 import java.util.StringJoiner;
 
 /**
- * One AMQP 0-9-1 connection: bytes and ticks go in, frames and requests come out. Not thread-safe; it belongs to its loop
- * with all its channels. What it expects and knows is its state: a {@link Handshake}, an {@link OpenConnection}, closing, closed.
+ * The state machine of one AMQP 0-9-1 connection. It receives bytes and clock ticks, and produces frames and requests
+ * to the broker. Its states are {@link Handshake}, {@link OpenConnection}, closing and closed. Not thread-safe; it and
+ * all its channels belong to one loop.
  *
- * <p>While an answer is awaited, only changes of the catalog may follow each other at once ({@link TopologyChanges}).
+ * <p>Methods are processed one at a time. Only catalog changes may be pipelined ({@link TopologyChanges}).
  */
 final class ConnectionMachine extends PacedConnection<ConnectionState> {
-    /** How much room a method frame of ours may take; longer ones make the buffer grow. */
+    /** The space reserved for an outgoing method frame. A longer frame makes the buffer grow. */
     private static final int METHOD_ROOM = 512;
 
     private final InboundFrames frames = new InboundFrames();
 
-    /** The method that a channel is carrying out. */
+    /** The id of the method being processed, for error replies. */
     private int methodId;
 
     ConnectionMachine(ConnectionContext context) {
         super(context, new ConnectionState.Closed());
     }
 
-    /** Offers what the server has. */
+    /** Sends connection.start. */
     void begin() {
         become(new Handshake.AwaitingStartOk(this));
         frames.frameMax(Login.maxFrameBytes(context(), ConnectionSettings.FRAME_MIN_BYTES));
@@ -42,7 +43,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         send(0, new Method.ConnectionStart(0, 9, context().serverProperties(), mechanisms.toString(), "en_US"));
     }
 
-    // Frames in.
+    // Incoming frames.
 
     @Override
     protected void decode(ByteBuf in) {
@@ -72,7 +73,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
                 }
                 fail(number, e);
                 if (in.readerIndex() == start) {
-                    in.skipBytes(in.readableBytes()); // No frame begins here, and nobody can tell where one does.
+                    in.skipBytes(in.readableBytes()); // Framing is lost: the start of the next frame is unknown.
                 }
             } catch (RuntimeException | Error e) {
                 defect(e);
@@ -104,8 +105,8 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     }
 
     /**
-     * Answers every close, and leaves it to the client to hang up: one that meets the end of the stream right behind close-ok may
-     * take that for a failure. {@link ConnectionState.Closing} bounds the wait.
+     * Answers every connection.close, and lets the client close the socket. A client that sees the end of the stream
+     * right after close-ok may treat it as a failure. {@link ConnectionState.Closing} bounds the wait.
      */
     private void onClose() {
         context().listener().closing("client closed the connection");
@@ -113,26 +114,26 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
             send(0, new Method.ConnectionCloseOk());
             return;
         }
-        suspend(); // A second close is not answered before the queues have their messages back, either.
+        suspend(); // A second close must also wait until the deliveries are requeued.
         leave(Departure.closed(context()), () -> {
             send(0, new Method.ConnectionCloseOk());
             resume();
         });
     }
 
-    // From one state to the next.
+    // State transitions.
 
     private boolean isClosing() {
         return state() instanceof ConnectionState.Closing;
     }
 
-    /** What was agreed on with the client. */
+    /** Applies the negotiated frame size and heartbeat interval. */
     void tune(int frameMaxBytes, long heartbeatMillis) {
         frames.frameMax(frameMaxBytes);
         agree(2 * heartbeatMillis, heartbeatMillis);
     }
 
-    /** Ends what the state has begun, and expects nothing but the client's goodbye from then on. */
+    /** Closes the channels, releases the connection's resources, and enters the closing state. */
     private void leave(Departure departure, Runnable then) {
         ConnectionState left = state();
         Countdown both = new Countdown(2, then);
@@ -178,7 +179,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         left.release(() -> {});
     }
 
-    // Mistakes and defects.
+    // Protocol errors and internal errors.
 
     @Override
     public void fail(AmqpException failure) {
@@ -186,7 +187,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         fail(0, failure);
     }
 
-    /** Answers a mistake on the smallest scope. */
+    /** Reports an error by closing the channel if that is enough, and otherwise the connection. */
     void fail(int number, AmqpException failure) {
         if (state().isOver() || isClosing()) {
             return;
@@ -204,25 +205,25 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         }
     }
 
-    /** Notes which method is being carried out, to be named when it fails. */
+    /** Records the method being processed, so that an error reply can name it. */
     void during(int id) {
         methodId = id;
     }
 
-    /** There is no memory for what this connection wants: it ends, so that the others can go on. */
+    /** Closes this connection after an allocation for it has failed, so that other connections can continue. */
     void outOfMemory(OutOfMemoryError failure) {
-        // First of all: what it holds may be what lacks.
+        // Free the connection's memory first, because the steps below need some.
         state().closeChannels(Departure.failed(context()), () -> {});
         memory().release();
         context().listener().failed("out of memory for this connection's traffic: " + failure.getMessage());
         try {
             fail(new AmqpException(ReplyCode.RESOURCE_ERROR, "out of memory"));
         } catch (OutOfMemoryError again) {
-            close(); // Not even for a goodbye.
+            close(); // There is not even memory for connection.close.
         }
     }
 
-    /** Something went wrong here that nobody expected: it ends this connection, and is told to who can log it. */
+    /** Closes this connection after an unexpected internal error, and reports the error to the loop for logging. */
     @Override
     public void defect(Throwable defect) {
         if (defect instanceof OutOfMemoryError failure) {
@@ -233,7 +234,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         context().loop().survived(defect);
     }
 
-    // Frames out.
+    // Outgoing frames.
 
     @Override
     protected void missed() {

@@ -7,30 +7,34 @@ import io.jumpmq.session.Departure;
 import io.jumpmq.session.Stage;
 import io.jumpmq.value.AmqpException;
 
-/** Where a connection is in its life; {@link ConnectionMachine} goes from one state to the next. */
+/** A state of an AMQP 0-9-1 connection. {@link ConnectionMachine} makes the transitions. */
 interface ConnectionState extends Stage {
-    /** A method on channel 0, other than those that close. */
+    /** Handles a method on channel 0 that is not part of the close handshake. */
     void onMethod(Method method);
 
-    /** A frame on another channel. */
+    /** Handles a frame on a channel other than 0. */
     default void onChannelFrame(InboundFrames frame) {
         throw frame.unexpected();
     }
 
-    /** Whether a frame has to wait until more of what came before it is answered. Then nothing is decoded until it is. */
+    /**
+     * Whether this frame must wait for the replies to earlier methods. If so, decoding stops until they have been sent.
+     */
     default boolean defers(InboundFrames frame) {
         return false;
     }
 
-    /** Whether a mistake has to wait until all that came before it is answered, and is to be met again then. */
+    /**
+     * Whether an error must wait until all earlier methods have been answered. The faulty frame is then decoded again.
+     */
     default boolean defersMistakes() {
         return false;
     }
 
     /**
-     * A mistake on a channel.
+     * Handles an error on a channel.
      *
-     * @return whether that closes the channel alone
+     * @return true if only the channel was closed
      */
     default boolean failChannel(int number, AmqpException failure, int methodId) {
         return false;
@@ -41,24 +45,29 @@ interface ConnectionState extends Stage {
         return false;
     }
 
-    /** Its client is told why the connection ends: not if it is a stranger, to whom nothing is owed. */
+    /**
+     * Whether the client gets a connection.close with the reason for an error. A client that has not logged in does
+     * not.
+     */
     default boolean owesGoodbye() {
         return true;
     }
 
-    /** The channels end; then, when what they held is back in its queues, it goes on. */
+    /** Closes the channels, and runs {@code then} once their deliveries are back in the queues. */
     default void closeChannels(Departure departure, Runnable then) {
         then.run();
     }
 
     /**
-     * connection.close was sent or answered; all else is ignored.
+     * The broker has sent or answered connection.close, and ignores all other frames.
      *
-     * @param wasBlocked whether an alarm had blocked the connection, so that the client may have sent its messages long before
+     * @param wasBlocked whether an alarm had blocked the connection, so that the client may have sent its messages long
+     *     before
      */
     record Closing(ConnectionMachine machine, long sinceMillis, boolean wasBlocked) implements ConnectionState {
         @Override
-        public void onMethod(Method method) {} // Whatever was on its way.
+        public void onMethod(
+                Method method) {} // Discards frames that were still in flight, and counts blocked publishes as dropped.
 
         @Override
         public void onChannelFrame(InboundFrames frame) {
@@ -71,12 +80,12 @@ interface ConnectionState extends Stage {
         @Override
         public void onTick(long nowMillis) {
             if (nowMillis - sinceMillis > machine.context().settings().handshakeMillis()) {
-                machine.close(); // Its client had time enough to answer, or to hang up.
+                machine.close(); // The client has had enough time to answer or to disconnect.
             }
         }
     }
 
-    /** The socket is to be closed; what was begun before ends when it is. */
+    /** The socket is being closed. The previous state's resources are released once it has closed. */
     record Ending(ConnectionState left) implements ConnectionState {
         @Override
         public boolean isOver() {
@@ -97,7 +106,7 @@ interface ConnectionState extends Stage {
         }
     }
 
-    /** The socket is gone. */
+    /** The socket is closed. */
     record Closed() implements ConnectionState {
         @Override
         public boolean isOver() {

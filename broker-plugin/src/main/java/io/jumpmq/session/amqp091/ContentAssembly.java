@@ -12,8 +12,8 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 
 /**
- * Puts a content together: after a method that announces one come a header frame and as many body frames as it takes.
- * Equal properties, as a publisher's mostly are, share one header.
+ * Assembles a message from the header frame and body frames that follow basic.publish. Consecutive messages with equal
+ * properties, which are common, share one header object.
  */
 final class ContentAssembly {
     private enum Expects {
@@ -43,20 +43,20 @@ final class ContentAssembly {
         this.memory = memory;
     }
 
-    /** A method has announced a content. */
+    /** Starts a message: a header frame must come next. */
     void begin() {
         expects = Expects.HEADER;
     }
 
-    /** Whether a method frame is due. */
+    /** Whether the next frame must be a method frame. */
     boolean expectsMethod() {
         return expects == Expects.METHOD;
     }
 
     /**
-     * Takes a frame that is no method frame; true when the content is whole.
+     * Processes a header or body frame, and returns true when the message is complete.
      *
-     * @throws AmqpException when another frame is due, or the content breaks a rule
+     * @throws AmqpException if another type of frame was expected, or the content is invalid
      */
     boolean onFrame(InboundFrames frame) {
         int type = frame.type();
@@ -77,7 +77,7 @@ final class ContentAssembly {
         };
     }
 
-    /** A method frame came where the rest of a content is due. */
+    /** The error for a method frame that arrives in the middle of a message. */
     AmqpException unexpectedMethod() {
         return unexpected(
                 expects == Expects.HEADER
@@ -110,7 +110,7 @@ final class ContentAssembly {
         }
         byte[] taken = new byte[length];
         in.getBytes(index, taken);
-        PropertiesCodec.decode(taken); // Refuses what is malformed, before anybody relies on it.
+        PropertiesCodec.decode(taken); // Rejects malformed properties before anything relies on them.
         header = BasicFormat.INSTANCE.header(taken);
     }
 
@@ -144,7 +144,7 @@ final class ContentAssembly {
         return true;
     }
 
-    /** A body's array grows with what arrives: its announced size is only a client's word. */
+    /** Grows the body array as data arrives, because the size that the client announced cannot be trusted. */
     private void grow(int needed) {
         int size = needed == bodySize ? bodySize : (int) Math.min(bodySize, nextCapacity(needed));
         if (needed < bodySize) {
@@ -153,7 +153,10 @@ final class ContentAssembly {
         body = Arrays.copyOf(body, size);
     }
 
-    /** Without memory for the whole body, the array takes little more than the current read, which is the last one for now. */
+    /**
+     * Without memory for the whole body, the array grows only a little beyond the current read, after which reading
+     * pauses.
+     */
     private long nextCapacity(long needed) {
         if (!memory.mayReceive(bodySize - body.length)) {
             return needed + needed / TRUSTED_PART;
@@ -166,7 +169,7 @@ final class ContentAssembly {
         heldBytes = bytes;
     }
 
-    /** Forgets what has come of a content. */
+    /** Discards a partly received message. */
     void abandon() {
         body = NO_BODY;
         hold(0);
@@ -176,7 +179,7 @@ final class ContentAssembly {
         return header;
     }
 
-    /** The body, which is the caller's from now on. */
+    /** Returns the body, and passes its ownership to the caller. */
     byte[] takeBody() {
         byte[] taken = body;
         body = NO_BODY;

@@ -19,12 +19,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the methods of a channel that messages follow. By hand, as a routing key need not be text. */
+/**
+ * Writes a channel's methods that carry a message. It encodes them directly, because a routing key need not be valid
+ * UTF-8.
+ */
 final class ContentWriter {
-    /** Of basic.deliver: its id, the delivery tag, a flag and the lengths of three names. */
+    /** The fixed size of basic.deliver: the method id, the delivery tag, a flag and the lengths of three names. */
     private static final int FIXED_DELIVERY = 16;
 
-    /** Room for the method frames that carry an exchange's name and a routing key. */
+    /** The space reserved for a method frame that carries an exchange name and a routing key. */
     private static final int NAME_AND_KEY = 640;
 
     private final int number;
@@ -35,7 +38,10 @@ final class ContentWriter {
         this.connection = connection;
     }
 
-    /** The message is in this protocol's format; its properties may differ from its own. */
+    /**
+     * Writes basic.deliver. The message must be in the AMQP 0-9-1 format; {@code properties} are sent in place of its
+     * own.
+     */
     void deliver(
             byte[] consumerTag, long tag, boolean redelivered, byte[] exchange, Message message, byte[] properties) {
         byte[] key = message.routingKey();
@@ -77,7 +83,10 @@ final class ContentWriter {
         content(message.header().encoded(), message.body());
     }
 
-    /** As published; BCC is for nobody's eyes, and a quorum queue tells how often a message came back. */
+    /**
+     * The properties to deliver: the published ones without BCC and internal headers, plus the delivery count if the
+     * queue counts deliveries.
+     */
     static byte[] propertiesOf(Message message, Delivery delivery, QueueRecord queue) {
         MessageHeader header = message.header();
         boolean counts = queue.settings().countsDeliveries();

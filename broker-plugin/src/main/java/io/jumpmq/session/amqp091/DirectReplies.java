@@ -17,10 +17,10 @@ final class DirectReplies {
     private @Nullable Consumer consumer;
 
     /**
-     * Who waits for replies.
+     * A consumer of direct replies.
      *
-     * @param tag in UTF-8
-     * @param address what its requests give as reply-to
+     * @param tag the consumer tag in UTF-8
+     * @param address the reply-to address that is written into the channel's requests
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record Consumer(String name, byte[] tag, String address) {}
@@ -41,7 +41,7 @@ final class DirectReplies {
         return consumer != null && consumer.name.equals(tag);
     }
 
-    /** Where replies are to go. */
+    /** The reply-to address of the channel's consumer. */
     String address() {
         if (consumer == null) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "fast reply consumer does not exist");
@@ -49,7 +49,7 @@ final class DirectReplies {
         return consumer.address;
     }
 
-    /** Begins to consume. */
+    /** Registers the channel's consumer of direct replies. */
     void open(Method.BasicConsume consume, String tag, ChannelMachine channel, Receiver<Message> replies) {
         if (consumer != null) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "reply consumer already set");

@@ -13,7 +13,10 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 
-/** How a connection is opened: who it is, which limits hold, which virtual host it wants. Each step knows what came before. */
+/**
+ * The states of the opening handshake: login, tuning and the choice of a virtual host. Each state carries the results
+ * of the earlier ones.
+ */
 sealed interface Handshake extends ConnectionState {
     ConnectionMachine machine();
 
@@ -22,7 +25,10 @@ sealed interface Handshake extends ConnectionState {
         return true;
     }
 
-    /** What a client says of itself: kept as long as its connection, and seldom asked for. */
+    /**
+     * The client's properties and login mechanism. The properties stay encoded, because they live as long as the
+     * connection and are rarely read.
+     */
     record Client(FieldTable properties, String mechanism) {
         public Client {
             properties = properties.undecoded();
@@ -30,19 +36,22 @@ sealed interface Handshake extends ConnectionState {
 
         @Override
         public FieldTable properties() {
-            return properties.undecoded(); // What others decode is not kept here.
+            return properties.undecoded(); // A copy, so that the decoded form is not retained here.
         }
 
         /**
-         * Whether it expects basic.qos without the global flag to apply to running consumers, as the specification says.
-         * Celery's libraries assume that of every server whose product name is not RabbitMQ. Other clients expect
-         * RabbitMQ's rule: the limit applies only to later consumers.
+         * Whether the client expects basic.qos without the global flag to apply to running consumers, as the
+         * specification says. Celery's libraries assume that of every server whose product name is not RabbitMQ. Other
+         * clients expect RabbitMQ's rule: the limit applies only to later consumers.
          */
         boolean expectsImmediateQos() {
             return "py-amqp".equals(String.valueOf(properties().get("product")));
         }
 
-        /** Whether it rejects its prefetched deliveries just before basic.cancel. Other clients return them afterwards. */
+        /**
+         * Whether the client rejects its prefetched deliveries just before basic.cancel. Other clients return them
+         * afterwards.
+         */
         boolean rejectsBeforeCancel() {
             return "Pika Python Client Library"
                     .equals(String.valueOf(properties().get("product")));
@@ -54,10 +63,10 @@ sealed interface Handshake extends ConnectionState {
         }
     }
 
-    /** What was agreed on; 0: no limit. */
+    /** The negotiated limits; 0 means no limit. */
     record Tuning(int frameMax, int channelMax) {}
 
-    /** The server has said what it offers. */
+    /** The broker has sent connection.start. */
     record AwaitingStartOk(ConnectionMachine machine) implements Handshake {
         @Override
         public boolean owesGoodbye() {
@@ -80,7 +89,7 @@ sealed interface Handshake extends ConnectionState {
         }
     }
 
-    /** What becomes of a login. */
+    /** Sends the result of the login to the client. */
     record Answer(ConnectionMachine machine, Client client) implements Login.Answer {
         @Override
         public void admitted(Principal user, Mechanism mechanism) {
@@ -103,7 +112,7 @@ sealed interface Handshake extends ConnectionState {
         }
     }
 
-    /** The client has logged in, and was told the server's limits. */
+    /** The client has logged in, and the broker has sent connection.tune. */
     record AwaitingTuneOk(ConnectionMachine machine, Client client, Principal user) implements Handshake {
         @Override
         public void onMethod(Method method) {
@@ -121,13 +130,15 @@ sealed interface Handshake extends ConnectionState {
             machine.become(new AwaitingOpen(machine, client, user, new Tuning(frameMax, channelMax)));
         }
 
-        /** Where none is agreed on: a frame holds a whole message, or an argument table as large. */
+        /**
+         * The frame limit if none was negotiated: large enough for a whole message, or an argument table of that size.
+         */
         private int largestFrame() {
             return (int) Math.max(
                     ConnectionSettings.DEFAULT.frameMaxBytes(), machine.largestMessage() + FrameReader.OVERHEAD);
         }
 
-        /** The client's choice, which must not exceed ours; 0 is no limit. */
+        /** Returns the client's value, which must not exceed the broker's; 0 means no limit. */
         private static long negotiated(String name, long chosen, long offered) {
             if (offered != 0 && (chosen == 0 || chosen > offered)) {
                 throw new AmqpException(
@@ -139,7 +150,7 @@ sealed interface Handshake extends ConnectionState {
         }
     }
 
-    /** All is agreed on but the virtual host. */
+    /** Tuning is complete, and the client must now name a virtual host. */
     record AwaitingOpen(ConnectionMachine machine, Client client, Principal user, Tuning tuning) implements Handshake {
         @Override
         public void onMethod(Method method) {

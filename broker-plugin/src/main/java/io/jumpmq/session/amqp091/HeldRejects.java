@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * its connection's loop.
  */
 final class HeldRejects {
-    /** The longest pause between two frames of a stop. */
+    /** The longest pause between two frames of an orderly stop. */
     private static final long MAX_PAUSE_MILLIS = 50;
 
-    /** The longest time that all frames of a stop take. */
+    /** The longest duration of an orderly stop, from its first frame to its last. */
     private static final long MAX_HOLD_MILLIS = 1_000;
 
     private final ChannelMachine channel;
@@ -28,7 +28,7 @@ final class HeldRejects {
     private final Loop loop;
     private final NavigableMap<Long, Unacked> held = new TreeMap<>();
 
-    /** Whose deliveries are held; null if none are. */
+    /** The consumer whose rejects are held; null if there are none. */
     private @Nullable ChannelConsumer consumer;
 
     private long firstMillis;

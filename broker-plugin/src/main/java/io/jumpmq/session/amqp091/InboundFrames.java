@@ -8,7 +8,7 @@ import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
-/** What a client sends, frame by frame; one that makes no sense is refused. */
+/** Splits a client's input into frames, and rejects malformed ones. */
 final class InboundFrames {
     /** Class, weight, body size and property flags. */
     private static final int MIN_HEADER_BYTES = 14;
@@ -16,18 +16,21 @@ final class InboundFrames {
     private final FrameReader reader = new FrameReader(ConnectionSettings.FRAME_MIN_BYTES);
     private ByteBuf in = Unpooled.EMPTY_BUFFER;
 
-    /** The largest that a client may send from now on. */
+    /** Sets the largest frame that the client may send. */
     void frameMax(int bytes) {
         reader.frameMax(bytes);
     }
 
-    /** Takes the next frame, or the next part of a long body frame, out of a buffer; false when there is none. */
+    /**
+     * Reads the next frame, or the next part of a long body frame, from a buffer. Returns false if more bytes are
+     * needed.
+     */
     boolean next(ByteBuf from) {
         in = from;
         return reader.next(from) || reader.nextPart(from);
     }
 
-    /** Returns to the start of the frame that was just begun. */
+    /** Rewinds the buffer to the start of the current frame. */
     void putBack(int start) {
         reader.rewind(in, start);
     }
@@ -45,12 +48,12 @@ final class InboundFrames {
         return reader.type();
     }
 
-    /** Where it is, until the next one is taken. */
+    /** The buffer that holds the current frame, valid until the next frame is read. */
     ByteBuf buffer() {
         return in;
     }
 
-    /** Where its payload begins in the buffer. */
+    /** The index of the current frame's payload in the buffer. */
     int payloadIndex() {
         return reader.payloadIndex();
     }
@@ -59,7 +62,7 @@ final class InboundFrames {
         return reader.payloadLength();
     }
 
-    /** Class and method of a method frame; 0 for any other. */
+    /** The class and method id of a method frame; 0 for any other frame. */
     int methodId() {
         return isMethod() && reader.payloadLength() >= Integer.BYTES ? in.getInt(reader.payloadIndex()) : 0;
     }
@@ -72,12 +75,12 @@ final class InboundFrames {
         return reader.type() == FrameReader.HEARTBEAT;
     }
 
-    /** The method that it is. */
+    /** Decodes the current method frame. */
     Method method() {
         return Method.read(in.slice(reader.payloadIndex(), reader.payloadLength()));
     }
 
-    /** It must be of a type that there is, and long enough for it. */
+    /** Throws FRAME_ERROR unless the frame has a known type and a valid length for that type. */
     void requireKnown() {
         int length = reader.payloadLength();
         boolean known = switch (reader.type()) {
@@ -92,7 +95,7 @@ final class InboundFrames {
         }
     }
 
-    /** It is not its turn. */
+    /** The error for a frame that is not allowed in the current state. */
     AmqpException unexpected() {
         return new AmqpException(ReplyCode.UNEXPECTED_FRAME, reader.snippet(in));
     }

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A connection whose user is known and in a virtual host: its channels, and what they ask of it. */
+/** The open state of an AMQP 0-9-1 connection. It owns the channels, and gives them access to the connection. */
 final class OpenConnection extends Admitted implements ConnectionState {
     private final ConnectionMachine machine;
     private final Handshake.Client client;
@@ -28,10 +28,10 @@ final class OpenConnection extends Admitted implements ConnectionState {
     private final Map<Integer, ChannelMachine> channels = new LinkedHashMap<>(2);
     private final TopologyChanges changes = new TopologyChanges(this);
 
-    /** Of the last one that came. */
+    /** The payload size of the latest frame. */
     private int frameBytes;
 
-    /** The channel that spoke last: publishers seldom change it. */
+    /** The channel of the latest frame, cached because publishers seldom switch channels. */
     private @Nullable ChannelMachine lastChannel;
 
     OpenConnection(ConnectionMachine machine, Handshake.Client client, Handshake.Tuning tuning, Admission admission) {
@@ -53,7 +53,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         if (method instanceof Method.ConnectionUpdateSecret update) {
             refreshToken(update.newSecret(), ReplyCode.NOT_ALLOWED, this::onSecretUpdated);
         } else if (method instanceof Method.ConnectionBlocked || method instanceof Method.ConnectionUnblocked) {
-            return; // A client has nothing to block here; RabbitMQ ignores it, too.
+            return; // Only the broker can block a connection. RabbitMQ ignores these too.
         } else {
             throw new AmqpException(ReplyCode.CHANNEL_ERROR, "unexpected method in connection state running");
         }
@@ -93,7 +93,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         return true;
     }
 
-    /** Has the catalog changed; changes that are asked for meanwhile come after this one. */
+    /** Queues a catalog change. Changes are applied in the order in which they were requested. */
     void change(ChannelMachine channel, Command command, int methodId, boolean answered, TopologyChanges.Then then) {
         changes.add(channel, command, methodId, answered, frameBytes, then);
     }
@@ -114,7 +114,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         }
     }
 
-    /** The channel of a frame; null when the frame opened it. */
+    /** Returns the frame's channel, or null if the frame was channel.open and has been handled. */
     private @Nullable ChannelMachine channel(InboundFrames frame) {
         ChannelMachine channel = channels.get(frame.channel());
         if (channel != null) {
@@ -234,7 +234,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
                 channels.values().stream().map(ChannelMachine::describe).toList());
     }
 
-    // Who and where its channels are, and what they may do.
+    // The client's properties and the negotiated limits.
 
     Handshake.Client client() {
         return client;
@@ -248,7 +248,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         return tuning.frameMax();
     }
 
-    // What the machine does for channels.
+    // Operations that the channels need from the connection.
 
     ConnectionOutput output() {
         return context().output();
@@ -286,7 +286,10 @@ final class OpenConnection extends Admitted implements ConnectionState {
         machine.resume();
     }
 
-    /** A receiver of what other loops say. A mistake that is found then ends what one in a frame would. */
+    /**
+     * Wraps a receiver of messages from other loops, so that an error in it closes the channel or connection as an
+     * error in a frame would.
+     */
     <M> Receiver<M> guarded(int channel, Receiver<M> receiver) {
         return message -> {
             during(0);
@@ -300,7 +303,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         };
     }
 
-    /** As {@link #guarded}, for an answer: nothing more is decoded until it is there and was seen to, whatever came of that. */
+    /** Like {@link #guarded}, and also suspends decoding until the reply has been handled, successfully or not. */
     <M> Receiver<M> awaiting(int channel, Receiver<M> answer) {
         suspend();
         Receiver<M> guarded = guarded(channel, answer);
@@ -310,7 +313,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         };
     }
 
-    /** Does something when the turn ends. */
+    /** Runs an action at the end of the loop's turn. A failure closes only this connection. */
     void atTurnEnd(Runnable action) {
         context().loop().atTurnEnd(() -> {
             try {

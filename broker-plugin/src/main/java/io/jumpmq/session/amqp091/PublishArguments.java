@@ -23,7 +23,7 @@ final class PublishArguments {
     private byte[] routingKey = NONE;
     private int flags;
 
-    /** @throws io.jumpmq.value.AmqpException if the bytes are more or fewer than the arguments */
+    /** @throws io.jumpmq.value.AmqpException if the arguments are truncated or followed by extra bytes */
     void read(ByteBuf in, int index, int length) {
         if (length > MAX_BYTES) {
             throw Method.cannotDecode(in.slice(index, length));
@@ -53,7 +53,7 @@ final class PublishArguments {
         return exchange;
     }
 
-    /** It need not be text. */
+    /** The routing key, which need not be valid UTF-8. */
     byte[] routingKey() {
         return routingKey;
     }

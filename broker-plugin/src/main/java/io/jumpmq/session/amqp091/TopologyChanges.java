@@ -10,22 +10,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client wants changed in the catalog, in the order sent. One request is under way; what is asked meanwhile is the next one, so that
- * nobody waits for each change by itself until all nodes have agreed on it, or the disk has it. All else that a client sends waits until
- * everything before it is answered. Belongs to the connection's loop.
+ * Pipelines a client's catalog changes, in the order sent. One batch is in flight at a time, and changes that arrive
+ * meanwhile form the next batch. This saves a consensus round or a disk flush for each change. Any other frame waits
+ * until all earlier changes have been answered. Belongs to the connection's loop.
  */
 final class TopologyChanges {
-    /** So many are asked for before there is an answer, and frames of about so many bytes. */
+    /** Decoding pauses at this many unanswered changes, or at about {@link #MAX_BYTES} of their frames. */
     private static final int MAX_CHANGES = 1_000;
 
     private static final int MAX_BYTES = 256 << 10;
 
-    /** What follows when a change is made. */
+    /** A callback for a change that has been applied. */
     interface Then {
         /**
-         * Finds out what the client is told.
+         * Prepares the reply to the client.
          *
-         * @param reply given, now or later, what tells it; that is run when all before it are told
+         * @param reply accepts, now or later, the action that sends the reply. That action runs once all earlier
+         *     changes have been answered
          */
         void made(Outcome outcome, Consumer<Runnable> reply);
     }
@@ -53,13 +54,13 @@ final class TopologyChanges {
     private final OpenConnection connection;
     private final ArrayDeque<Change> changes = new ArrayDeque<>(0);
 
-    /** So many of the first are under way, or are made and not told yet. */
+    /** The number of changes at the head of the queue that are in flight, or applied but not yet answered. */
     private int asked;
 
     private int bytes;
     private boolean askingDue;
 
-    /** Nothing is decoded until there is an answer. */
+    /** Whether decoding is suspended until the current batch has been answered. */
     private boolean suspending;
 
     TopologyChanges(OpenConnection connection) {
@@ -75,17 +76,17 @@ final class TopologyChanges {
     }
 
     /**
-     * One more.
+     * Queues a change.
      *
-     * @param methodId which method wants it
-     * @param answered whether the client is told
-     * @param size of its frame
+     * @param methodId the method that requested it
+     * @param answered whether the client expects a reply
+     * @param size the size of the method's frame
      */
     void add(ChannelMachine channel, Command command, int methodId, boolean answered, int size, Then then) {
         changes.add(new Change(channel, command, methodId, answered, size, then));
         hold(size);
         if (asked == 0 && !askingDue) {
-            askingDue = true; // With all else that has come in this turn.
+            askingDue = true; // Batches all changes that arrive in this turn.
             connection.atTurnEnd(this::ask);
         }
     }
@@ -95,7 +96,7 @@ final class TopologyChanges {
         connection.keep(more);
     }
 
-    /** Has the connection decode nothing more before the next answer. */
+    /** Suspends decoding until the current batch has been answered. */
     void suspend() {
         if (!suspending) {
             suspending = true;
@@ -103,7 +104,10 @@ final class TopologyChanges {
         }
     }
 
-    /** What a channel wanted that has ended meanwhile is forgotten, as if it had not been read yet. */
+    /**
+     * Submits the queued changes as one batch. Changes of channels that have closed are dropped, as if they had never
+     * been read.
+     */
     private void ask() {
         askingDue = false;
         changes.removeIf(this::isPastCaring);
@@ -145,7 +149,7 @@ final class TopologyChanges {
     }
 
     private void onOutcomes(List<Outcome> outcomes) {
-        asked = outcomes.size(); // The others are asked for again.
+        asked = outcomes.size(); // Changes without an outcome join the next batch.
         List<Change> made = List.copyOf(changes);
         for (int i = 0; i < outcomes.size(); i++) {
             follow(made.get(i), outcomes.get(i));
@@ -165,7 +169,7 @@ final class TopologyChanges {
         }
     }
 
-    /** Tells all that can be told; when nothing is left of it, asks for the next. */
+    /** Sends, in order, all replies that are ready. Once the whole batch is answered, submits the next one. */
     private void reply(Change ready, Runnable reply) {
         ready.reply = reply;
         for (Change next = changes.peek(); asked > 0 && next != null && next.reply != null; next = changes.peek()) {

@@ -14,9 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A channel that publishes and settles when it is told to commit. */
+/** Transactions on a channel: publishes and acknowledgements take effect at tx.commit. */
 final class TransactionMode implements ChannelMode {
-    /** A queue serves nobody until a closed channel has given up all that it held, and a full disk may hold a commit up for ever. */
+    /**
+     * How long a commit may continue after its channel has closed. A queue delivers nothing until a closed channel has
+     * returned all its deliveries, and a full disk could delay the commit indefinitely.
+     */
     private static final long CLOSED_COMMIT_MILLIS = 1_000;
 
     private final ChannelMachine channel;
@@ -29,9 +32,9 @@ final class TransactionMode implements ChannelMode {
     private @Nullable Commit pending;
 
     /**
-     * A message to be published.
+     * An uncommitted message.
      *
-     * @param queues where it went at that moment
+     * @param queues the names of the queues to which it was routed at basic.publish
      */
     private record Publish(
             ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues, long routingVersion) {}
@@ -46,7 +49,10 @@ final class TransactionMode implements ChannelMode {
         this.settling = settling;
     }
 
-    /** As in RabbitMQ, the queues are those of this moment, of which those that have such a name at the commit get it. */
+    /**
+     * Adds a message to the transaction. As in RabbitMQ, it is routed now, and goes to the queues that have those names
+     * at the commit.
+     */
     void publish(
             ExchangeRecord exchange, Message message, boolean mandatory, List<String> queues, long routingVersion) {
         connection.memory().hold(message.footprint());
@@ -59,8 +65,10 @@ final class TransactionMode implements ChannelMode {
     }
 
     /**
-     * Publishes; when every queue has taken its messages, settles; when replicated queues have made that safe, says commit-ok. So no crash
-     * takes both a message and its result. What one queue refuses does not undo the rest; if one cannot be reached, nothing is settled.
+     * Commits in three steps: it publishes the messages, applies the settlements once every queue has answered, and
+     * sends commit-ok once replicated queues have made the settlements safe. A crash therefore cannot lose both a
+     * consumed message and the result published for it. A refusal by one queue does not undo the rest. If a queue is
+     * unreachable, nothing is settled.
      */
     void commit() {
         List<Publish> published = publications;
@@ -74,7 +82,7 @@ final class TransactionMode implements ChannelMode {
         commit.answered();
     }
 
-    /** Messages are forgotten; what was settled is held as before. */
+    /** Discards the uncommitted messages, and marks the settled deliveries as unacknowledged again. */
     void rollBack() {
         forgetPublications();
         settlements.forEach(one -> settling.putBack(one.tag, one.unacked));
@@ -95,19 +103,19 @@ final class TransactionMode implements ChannelMode {
         }
     }
 
-    /** How many messages wait for the commit. */
+    /** The number of published messages that await the commit. */
     int unpublished() {
         return publications.size();
     }
 
-    /** How many deliveries do. */
+    /** The number of acknowledgements and rejections that await the commit. */
     int unsettled() {
         return settlements.size();
     }
 
-    /** A commit that waits for the queues, even beyond the end of its channel. */
+    /** A commit that is waiting for the queues. It may outlive its channel. */
     final class Commit implements Publication.Settlement {
-        /** How many answers are awaited: one is the channel's own. */
+        /** The number of outstanding answers, plus one until all messages have been sent. */
         private int open = 1;
 
         private final List<Settle> settled;
@@ -116,14 +124,14 @@ final class TransactionMode implements ChannelMode {
         /** Set when the channel has closed. */
         private Timer timeout = Timer.NONE;
 
-        /** Whether a message has not reached its queue's node, for all that is known. */
+        /** Whether a message or settlement may not have reached its queue's node. */
         private boolean isLost;
 
         private Commit(List<Settle> settled) {
             this.settled = settled;
         }
 
-        /** One message more has gone to its queues. */
+        /** Counts another message whose outcome is awaited. */
         void sent() {
             open++;
         }
@@ -134,7 +142,7 @@ final class TransactionMode implements ChannelMode {
             answered();
         }
 
-        /** What became of one of its messages. */
+        /** Records the outcome of one of the transaction's messages. */
         void note(PublishOutcome outcome) {
             connection.onPublished(outcome);
             failed |= outcome != PublishOutcome.ACCEPTED;
@@ -154,8 +162,7 @@ final class TransactionMode implements ChannelMode {
 
         private void settle(Settle one) {
             if (isLost && channel.isOpen()) {
-                settling.putBack(
-                        one.tag, one.unacked); // It returns with all else that the channel holds, in its order.
+                settling.putBack(one.tag, one.unacked); // It is requeued in order with the channel's other deliveries.
                 return;
             }
             Unacked held = one.unacked;
@@ -174,7 +181,7 @@ final class TransactionMode implements ChannelMode {
             answered();
         }
 
-        /** One of the awaited answers has come. */
+        /** Counts one answer, and finishes the commit after the last. */
         void answered() {
             if (open == 1) {
                 settleAll(); // May add answers to wait for.

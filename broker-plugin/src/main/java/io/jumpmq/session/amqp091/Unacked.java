@@ -9,20 +9,20 @@ import org.jspecify.annotations.Nullable;
 
 /** A delivery that waits for its acknowledgement. */
 record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliveries.Hold hold) {
-    /** Who was given it: a consumer, or somebody who fetched it. */
+    /** The recipient of a delivery: a consumer, or a basic.get. */
     interface Source {
         QueueRecord queueRecord();
 
-        /** Where the queue was then, and waits for the answer. */
+        /** The queue's port at the time of the delivery. The settlement must go there. */
         QueuePort queue();
 
-        /** How long it may take to acknowledge a delivery; 0: no limit. */
+        /** How long the client may take to acknowledge a delivery; 0 for no limit. */
         default long timeoutMillis(ConnectionContext context) {
             return context.consumerTimeoutMillis(queueRecord());
         }
     }
 
-    /** Somebody fetches. */
+    /** The source of a basic.get delivery. */
     record Fetching(QueueRecord queueRecord, QueuePort queue) implements Source {}
 
     QueueRecord queue() {
@@ -33,12 +33,15 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
         return source.queue();
     }
 
-    /** Null: it was fetched. */
+    /** The consumer, or null for a basic.get delivery. */
     @Nullable ChannelConsumer consumer() {
         return source instanceof ChannelConsumer consumer ? consumer : null;
     }
 
-    /** Whether it was given back for its consumer: what the client still says about it means nothing. */
+    /**
+     * Whether the broker has already requeued the delivery because its consumer timed out. A later settlement is
+     * ignored.
+     */
     boolean isTakenBack() {
         return source instanceof ChannelConsumer consumer && consumer.isExpelled();
     }

@@ -1,6 +1,7 @@
 /**
- * AMQP 0-9-1: connection and channel machines. Frames and answers go in, frames and requests come out. A connection, with
- * all its channels, belongs to one loop; nothing here knows a socket or a thread.
+ * The state machines of AMQP 0-9-1 connections and channels. They receive frames and replies from the broker, and
+ * produce frames and requests. A connection and all its channels belong to one loop; this package uses no sockets or
+ * threads.
  */
 @NullMarked
 package io.jumpmq.session.amqp091;

@@ -9,8 +9,8 @@ import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What addresses of links and messages mean: those of RabbitMQ 4, whose names are percent-encoded, and those before it, whose are
- * not.
+ * Parses the addresses of links and messages: RabbitMQ 4's format, whose names are percent-encoded, and RabbitMQ 3's,
+ * whose names are not.
  *
  * @see <a href="https://www.rabbitmq.com/docs/amqp#addresses">RabbitMQ's addresses</a>
  */
@@ -25,9 +25,9 @@ final class Address {
     private Address() {}
 
     /**
-     * Where messages go.
+     * The exchange and routing key to which messages are published.
      *
-     * @param key null: each says that by its subject
+     * @param key null if each message's subject is its routing key
      */
     record Target(String exchange, @Nullable String key) {
         static Target queue(String name) {
@@ -36,9 +36,9 @@ final class Address {
     }
 
     /**
-     * A target, of a link or of a message.
+     * Parses the target address of a link or message.
      *
-     * @throws AmqpException COMMAND_INVALID when it is none
+     * @throws AmqpException COMMAND_INVALID if the address is missing or invalid
      */
     static Target to(@Nullable String address) {
         if (address == null) {
@@ -64,15 +64,15 @@ final class Address {
         return Target.queue(queue(address));
     }
 
-    /** That of a queue whose name needs no encoding. */
+    /** The address of a queue whose name needs no percent-encoding. */
     static String ofQueue(String name) {
         return QUEUES + name;
     }
 
     /**
-     * Refuses the addresses of RabbitMQ 3 where they are switched off.
+     * Refuses an address in RabbitMQ 3's format if that format is disabled.
      *
-     * @throws AmqpException COMMAND_INVALID when it is one of them
+     * @throws AmqpException COMMAND_INVALID if the address is refused
      */
     static void requirePermitted(@Nullable String address, ConnectionSettings settings) {
         if (!settings.oldAddresses()
@@ -84,7 +84,9 @@ final class Address {
         }
     }
 
-    /** The queue that an address of RabbitMQ 3 declares if there is none; null if it declares nothing. */
+    /**
+     * The queue that a RabbitMQ 3 address declares implicitly if it does not exist; null if the address declares none.
+     */
     static @Nullable String declaredBy(@Nullable String address) {
         if (address == null || address.isEmpty()) {
             return null;
@@ -92,7 +94,7 @@ final class Address {
         return address.startsWith(OLD_QUEUE) || address.charAt(0) != '/' ? queue(address) : null;
     }
 
-    /** The exchange that a source of RabbitMQ 3 names, and the key to bind a queue with; null if it names none. */
+    /** The exchange and binding key that a RabbitMQ 3 source address names; null if it names no exchange. */
     static @Nullable Target boundBy(@Nullable String address) {
         return address != null && (address.startsWith(OLD_EXCHANGE) || address.startsWith(OLD_TOPIC))
                 ? to(address)
@@ -100,9 +102,9 @@ final class Address {
     }
 
     /**
-     * The queue that an address names.
+     * Returns the name of the queue in an address.
      *
-     * @throws AmqpException COMMAND_INVALID when it names none
+     * @throws AmqpException COMMAND_INVALID if the address names no queue
      */
     static String queue(String address) {
         String name;

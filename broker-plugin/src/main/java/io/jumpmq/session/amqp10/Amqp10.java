@@ -7,12 +7,12 @@ import io.jumpmq.session.Protocol;
 import io.jumpmq.session.amqp10.message.Amqp10Format;
 import java.util.List;
 
-/** AMQP 1.0, with SASL before it. */
+/** The AMQP 1.0 protocol. A SASL exchange must precede it. */
 public final class Amqp10 implements Protocol {
     /** "AMQP", protocol 3 (SASL), version 1.0.0. */
     public static final long SASL_HEADER = 0x414d515003010000L;
 
-    /** The protocol itself, behind SASL. */
+    /** The AMQP header that the client sends after SASL. */
     public static final long HEADER = 0x414d515000010000L;
 
     @Override
@@ -25,7 +25,7 @@ public final class Amqp10 implements Protocol {
         return SASL_HEADER;
     }
 
-    /** Who begins without SASL is told that it is wanted. */
+    /** Also accepts a client that skips SASL, so that the connection can tell it that SASL is required. */
     @Override
     public boolean recognizes(long header) {
         return header == SASL_HEADER || header == HEADER;

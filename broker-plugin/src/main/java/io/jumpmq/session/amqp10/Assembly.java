@@ -7,7 +7,10 @@ import io.netty.buffer.Unpooled;
 import org.apache.qpid.proton.engine.Delivery;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the transfers of a link's messages together. What is there of a message counts as held by its connection. */
+/**
+ * Assembles a link's messages from their transfer frames. A partial message counts against the connection's input
+ * memory.
+ */
 final class Assembly {
     private final ConnectionMachine connection;
     private @Nullable ByteBuf partial;
@@ -17,10 +20,10 @@ final class Assembly {
     }
 
     /**
-     * One transfer more.
+     * Adds one transfer frame.
      *
-     * @return the message, if that was its last, to be read at once; else null
-     * @throws AmqpException CONTENT_TOO_LARGE when it is longer than it may be
+     * @return the message if this frame completes it, otherwise null. The caller must read it at once
+     * @throws AmqpException CONTENT_TOO_LARGE if the message exceeds the size limit
      */
     @Nullable ByteBuf add(Delivery delivery, ByteBuf payload) {
         if (delivery.isAborted()) {

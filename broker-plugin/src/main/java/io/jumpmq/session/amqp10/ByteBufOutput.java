@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import org.apache.qpid.proton.codec.ReadableBuffer;
 import org.apache.qpid.proton.codec.WritableBuffer;
 
-/** Where proton's encoder writes to: the end of a connection's output, whichever buffer that is now. */
+/** Lets Proton's encoder append to a Netty buffer, usually a connection's current output buffer. */
 final class ByteBufOutput implements WritableBuffer {
     private ByteBuf out;
 
@@ -67,7 +67,7 @@ final class ByteBufOutput implements WritableBuffer {
         return out.writerIndex();
     }
 
-    /** The encoder goes back to write the length of something, and then forth again. */
+    /** The encoder seeks back to fill in a length, and then forward again. */
     @Override
     public void position(int position) {
         out.writerIndex(position);

@@ -4,7 +4,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.apache.qpid.proton.amqp.Symbol;
 
-/** A mistake for which AMQP 1.0 has a condition of its own. */
+/** An error that carries a specific AMQP 1.0 error condition. */
 final class ConditionException extends AmqpException {
     private static final long serialVersionUID = 1L;
 

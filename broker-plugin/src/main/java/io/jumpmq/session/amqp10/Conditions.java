@@ -9,11 +9,11 @@ import org.apache.qpid.proton.amqp.transport.ConnectionError;
 import org.apache.qpid.proton.amqp.transport.ErrorCondition;
 import org.apache.qpid.proton.amqp.transport.LinkError;
 
-/** What AMQP 1.0 calls the errors that the broker knows by reply codes. */
+/** Maps the broker's reply codes to AMQP 1.0 error conditions. */
 final class Conditions {
     private Conditions() {}
 
-    /** For a client: the condition, and what happened in words. */
+    /** The error condition and description to send to the client. */
     static ErrorCondition of(AmqpException failure) {
         return new ErrorCondition(symbol(failure), failure.getMessage());
     }

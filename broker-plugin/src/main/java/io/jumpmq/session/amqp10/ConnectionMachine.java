@@ -8,8 +8,9 @@ import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 
 /**
- * One AMQP 1.0 connection: bytes and ticks go in, frames and requests come out. Not thread-safe; it belongs to its loop with all
- * its sessions and links. What it expects and knows is its state: a {@link Handshake}, an {@link OpenConnection}, ended.
+ * The state machine of one AMQP 1.0 connection. It receives bytes and clock ticks, and produces frames and requests to
+ * the broker. Its states are {@link Handshake}, {@link OpenConnection} and ended. Not thread-safe; it and all its
+ * sessions and links belong to one loop.
  */
 final class ConnectionMachine extends PacedConnection<ConnectionState> {
 
@@ -17,7 +18,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         super(context, new ConnectionState.Ended());
     }
 
-    /** Offers a login, or to begin with one. */
+    /** Starts SASL. A client that skipped SASL is sent the SASL header and disconnected. */
     void begin(long header) {
         if (header == Amqp10.SASL_HEADER) {
             Handshake.AwaitingLogin login = new Handshake.AwaitingLogin(this);
@@ -34,14 +35,14 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
     protected void decode(ByteBuf in) {
         guard(() -> {
             while (!isSuspended() && state().take(in)) {
-                // There may be more.
+                // Each call handles one frame.
             }
         });
     }
 
-    // Mistakes and defects.
+    // Protocol errors and internal errors.
 
-    /** Does something for this connection: a mistake met there ends it, and so does a defect. */
+    /** Runs an action, and closes the connection if it fails with a protocol error or an internal error. */
     void guard(Runnable action) {
         try {
             action.run();
@@ -71,20 +72,20 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         context().loop().survived(defect);
     }
 
-    /** There is no memory for what this connection wants: it ends, so that the others can go on. */
+    /** Closes this connection after an allocation for it has failed, so that other connections can continue. */
     private void outOfMemory(OutOfMemoryError failure) {
         memory().release();
         try {
             fail(new AmqpException(
                     ReplyCode.RESOURCE_ERROR, "out of memory for this connection's traffic: " + failure.getMessage()));
         } catch (OutOfMemoryError again) {
-            close(); // Not even for a goodbye.
+            close(); // There is not even memory for a close frame.
         }
     }
 
-    // The end.
+    // Closing.
 
-    /** Closes the socket when all that was written has left, and gives back what it held. */
+    /** Releases the connection's resources, and closes the socket once all pending output has been sent. */
     @Override
     public void close() {
         close(Departure.failed(context()));
@@ -95,7 +96,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         context().output().close();
     }
 
-    /** Closes the socket when what it held is back, and a last word was said. */
+    /** Returns the connection's deliveries to their queues, then runs {@code goodbye} and closes the socket. */
     void close(Departure departure, Runnable goodbye) {
         end().release(departure, () -> {
             goodbye.run();
@@ -124,7 +125,7 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
         end().release(Departure.failed(context()), () -> {});
     }
 
-    // Time.
+    // Heartbeats.
 
     @Override
     protected void missed() {

@@ -5,16 +5,16 @@ import io.jumpmq.session.Stage;
 import io.jumpmq.value.AmqpException;
 import io.netty.buffer.ByteBuf;
 
-/** Where a connection is in its life; {@link ConnectionMachine} goes from one state to the next. */
+/** A state of an AMQP 1.0 connection. {@link ConnectionMachine} makes the transitions. */
 interface ConnectionState extends Stage {
     /**
-     * Takes one thing out of what has come, if it is whole. Returns whether it was.
+     * Consumes and handles the next frame or protocol header if it is complete. Returns whether decoding can continue.
      *
-     * @throws AmqpException when that ends the connection
+     * @throws AmqpException for an error that closes the connection
      */
     boolean take(ByteBuf in);
 
-    /** Tells the client why the connection ends, if it is owed that. */
+    /** Sends the client the error that closes the connection, if this state allows that. */
     default void explain(AmqpException failure) {}
 
     /** As {@link #release(Runnable)}, for a state that may have deliveries. */

@@ -16,7 +16,7 @@ import org.apache.qpid.proton.amqp.UnsignedShort;
 import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
-/** The properties of a consumer's attach, which stand for the arguments of {@code basic.consume}. */
+/** Reads the properties of a consumer's attach frame, which correspond to the arguments of {@code basic.consume}. */
 final class ConsumerProperties {
     private ConsumerProperties() {}
 
@@ -35,7 +35,7 @@ final class ConsumerProperties {
         return ConsumerMember.of(name -> get(link, name), queue);
     }
 
-    /** Integers and text have the types of a field table. */
+    /** Returns a link property, with unsigned integers and text converted to field table types. */
     private static @Nullable Object get(Sender link, String name) {
         Object value = link.getRemoteProperties() == null
                 ? null

@@ -51,10 +51,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A link over which a client consumes from a queue. */
 final class ConsumingLink implements LinkMachine, Subscriber {
-    /** Written bytes are told to the queue once they are this much, not for each message. */
+    /** Written bytes are reported to the queue in batches of this size, not for each message. */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
-    /** What a client may say of a delivery. */
+    /** The outcomes with which a client may settle a delivery. */
     private static final Symbol[] OUTCOMES = {
         Accepted.DESCRIPTOR_SYMBOL, Rejected.DESCRIPTOR_SYMBOL, Released.DESCRIPTOR_SYMBOL, Modified.DESCRIPTOR_SYMBOL
     };
@@ -70,15 +70,15 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private final MaxMessageSize maxMessageSize;
     private final OptionalLong ownTimeoutMillis;
 
-    /** Whether the client gets settled deliveries. */
+    /** Whether deliveries are sent pre-settled. */
     private final boolean presettled;
 
-    /** What its queue knows it by. */
+    /** The number by which the queue identifies this consumer. */
     private final long number;
 
     private final Runnable subscribed;
 
-    // Of the last message that was delivered for the first time, and what went before its body.
+    // A cache of the encoded sections before the body, from the latest message that was not a redelivery.
     private @Nullable MessageHeader lastHeader;
     private byte @Nullable [] lastKey;
     private String lastExchange = "";
@@ -88,7 +88,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     private int writtenBytes;
     private boolean closed;
 
-    /** Whether something came when it had closed, and is on its way back. */
+    /** Whether a delivery arrived after the link had closed, and is being returned to the queue. */
     private boolean late;
 
     /** Whether the client has withdrawn its credit while it had unsettled deliveries, as it does before it detaches. */
@@ -97,7 +97,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     /** The deliveries that the client has released in this turn. They are not delayed if it stops the link next. */
     private final List<Unsettled> released = new ArrayList<>(0);
 
-    /** What proton knows a delivery by that waits for its outcome. */
+    /** The context that is attached to an unsettled Proton delivery. */
     private record Unsettled(Delivery delivery, long sinceMillis, long parkedBefore, HeldDeliveries.Hold hold) {}
 
     /** A delivery that is to be written when the client can take it. */
@@ -106,7 +106,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             return delivery.message().footprint();
         }
 
-        /** What it holds that its queue does not count any more. */
+        /**
+         * The bytes that the connection must account for, because the queue no longer counts an auto-acknowledged
+         * delivery.
+         */
         int heldBytes() {
             return link.terms.noAck() ? footprint() : 0;
         }
@@ -175,7 +178,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
     }
 
-    // What the client says.
+    // Frames from the client.
 
     @Override
     public void onFlow() {
@@ -187,7 +190,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
     }
 
-    /** {@link LinkCredit#drained}. */
+    /** See {@link LinkCredit#drained}. */
     boolean drained() {
         return closed || credit.drained();
     }
@@ -197,7 +200,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         onDisposition(about, about.getRemoteState(), about.remotelySettled());
     }
 
-    /** A disposition that proton was not shown: see {@link SentDeliveries}. */
+    /** Handles a disposition that bypassed Proton; see {@link SentDeliveries}. */
     void onDisposition(Binary tag, Disposition disposition) {
         for (var about = link.head(); about != null; about = about.next()) {
             if (tag.equals(new Binary(about.getTag()))) {
@@ -217,7 +220,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
             }
             about.disposition(said);
             about.settle();
-            if (!closed) { // Closing has returned it to its queue.
+            if (!closed) { // Otherwise closing has already requeued the delivery.
                 onSettled(unsettled, meaning(said));
             }
         }
@@ -248,7 +251,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         session.settle(record, queue, unsettled.delivery, how, unsettled.parkedBefore);
     }
 
-    /** A quorum queue keeps what a client notes on a message that it gives back, for the next one or for its dead letter. */
+    /**
+     * Stores the annotations of a modified outcome for the next consumer or the dead letter. Only quorum queues keep
+     * them.
+     */
     private void annotate(Delivery delivery, Map<?, ?> annotations) {
         if (record.settings().quorum() && !annotations.isEmpty()) {
             queue.annotate(loop, delivery, Notes.on(delivery.message().header(), annotations));
@@ -262,7 +268,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
                 || state instanceof Modified;
     }
 
-    /** As RabbitMQ has it; who settles without a word has not accepted. */
+    /** Maps an outcome to a settlement, as RabbitMQ does. Settling without an outcome requeues the message. */
     private static Settlement meaning(@Nullable DeliveryState outcome) {
         if (outcome instanceof Accepted) {
             return Settlement.ACK;
@@ -276,7 +282,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         return Settlement.RETURN;
     }
 
-    // What the queue says.
+    // Callbacks from the queue.
 
     @Override
     public void subscribed(ConsumeOutcome outcome) {
@@ -307,7 +313,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         link.setSenderSettleMode(presettled ? SenderSettleMode.SETTLED : SenderSettleMode.UNSETTLED);
         link.setReceiverSettleMode(ReceiverSettleMode.FIRST);
         link.open();
-        onFlow(); // It may have said how much it takes already.
+        onFlow(); // The client may already have granted credit.
     }
 
     @Override
@@ -332,7 +338,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     }
 
     @Override
-    public void wantsCredit() {} // The client knows best when it wants more.
+    public void wantsCredit() {} // Only the client grants credit.
 
     @Override
     public void creditReturned(int count) {
@@ -388,7 +394,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         wrote(message.footprint());
     }
 
-    /** What is sent before a message's body: often the same as before the last one's. */
+    /** Encodes the sections before the body, reusing those of the previous message if they are the same. */
     private byte[] beforeBody(Message message, Delivery delivery) {
         if (delivery.redelivered()) {
             return Amqp10Format.encodeBeforeBody(
@@ -417,7 +423,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         credit.wrote();
     }
 
-    /** A consumer that has not settled its oldest delivery in time loses its link, and others get what it had. */
+    /** Closes the link, which requeues its deliveries, if the oldest one has exceeded the consumer timeout. */
     @Override
     public void onTick(long nowMillis) {
         long timeout = timeoutMillis();
@@ -437,7 +443,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         return ownTimeoutMillis.orElse(session.connection().context().consumerTimeoutMillis(record));
     }
 
-    // The end.
+    // Closing.
 
     @Override
     public void includeIn(Departure departure) {
@@ -452,7 +458,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
     }
 
-    /** The consumer leaves, and what was not settled returns to its queue. Goes on after that. */
+    /** Cancels the consumer, returns unsettled deliveries to the queue, and then runs {@code then}. */
     @Override
     public void close(Departure departure, Runnable then) {
         closed = true;

@@ -8,11 +8,11 @@ import org.apache.qpid.proton.amqp.transport.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is said of single deliveries in one go, to be said of ranges: a store confirms thousands at once, in any order. Holds
- * those of one session that are told the same.
+ * Merges dispositions of single deliveries into ranges, because the store confirms thousands of messages at once and in
+ * any order. It buffers consecutive dispositions that have the same session, role and state.
  */
 final class Dispositions {
-    /** Told one for each range. */
+    /** Receives one disposition for each range. */
     interface Output {
         void write(int channel, Disposition disposition);
     }
@@ -23,7 +23,7 @@ final class Dispositions {
     private boolean settled;
     private @Nullable DeliveryState state;
 
-    /** Delivery ids less the first one, as they wrap around. */
+    /** Delivery ids as offsets from the first one, so that they sort correctly when ids wrap around. */
     private int[] offsets = new int[16];
 
     private int first;
@@ -33,7 +33,7 @@ final class Dispositions {
         this.output = output;
     }
 
-    /** One more, of a single delivery. Nobody keeps the object. */
+    /** Adds the disposition of a single delivery. The object is not retained. */
     void add(int newChannel, Disposition disposition) {
         if (count > 0
                 && (channel != newChannel
@@ -55,7 +55,7 @@ final class Dispositions {
         offsets[count++] = id - first;
     }
 
-    /** Says what there is to say. */
+    /** Writes the buffered dispositions as ranges. */
     void flush() {
         if (count == 0) {
             return;

@@ -28,17 +28,20 @@ import org.apache.qpid.proton.framing.TransportFrame;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proton's engine, which keeps the state of a connection, its sessions, links and deliveries. Frames come to it decoded and leave
- * by the connection's own buffer: proton's buffers would take two of the largest frames for each connection, idle or not.
+ * Proton's engine, which keeps the state of a connection and its sessions, links and deliveries. It receives frames
+ * already decoded, and writes directly to the connection's output buffer. Proton's own buffers would take twice the
+ * maximum frame size for every connection, even an idle one.
  */
 final class Engine extends TransportImpl {
-    /** The header that proton writes first; its connection has said that already. */
+    /**
+     * Proton begins its output with the protocol header. It is discarded, because the handshake has already sent one.
+     */
     private static final int PROTOCOL_HEADER_BYTES = 8;
 
-    /** Frames go out by {@link #writeFrame}. */
+    /** An empty output buffer for Proton, because frames are written by {@link #writeFrame}. */
     private static final ByteBuffer NOWHERE = ByteBuffer.allocate(0);
 
-    /** Payloads do not go this way: whoever wants one has it already. */
+    /** Payloads bypass Proton: the connection passes them directly to the link. */
     private static final @Nullable Binary NO_PAYLOAD = null;
 
     private final IntFunction<ByteBuf> output;
@@ -47,10 +50,10 @@ final class Engine extends TransportImpl {
     private final Collector events = Proton.collector();
     private final Dispositions dispositions = new Dispositions((channel, range) -> write(channel, range, null, null));
 
-    /** By the channel that proton has given them. */
+    /** The sessions, by the outgoing channel that Proton has assigned. */
     private final Map<Integer, SessionFlow> sessions = new HashMap<>();
 
-    /** The same by the channel that the client has given them, from the answer to their begin on. */
+    /** The same sessions, by the client's channel. A session is entered when its begin is answered. */
     private final @Nullable SessionFlow[] clientSessions;
 
     /** The begin that {@link #answerBegin} answers, and the incoming window for the answer. */
@@ -61,11 +64,11 @@ final class Engine extends TransportImpl {
     private long written;
 
     /**
-     * One whose client has said nothing yet.
+     * Creates an engine that has not received any frames.
      *
-     * @param output where to write, with room for so many bytes
-     * @param maxFrameBytes the largest frame to take and to send
-     * @param idleMillis how long the client may be silent
+     * @param output returns the output buffer, with space for the given number of bytes
+     * @param maxFrameBytes the largest frame to accept and to send
+     * @param idleMillis the idle time-out to announce to the client
      */
     Engine(IntFunction<ByteBuf> output, int maxFrameBytes, int maxSessions, int maxLinks, int idleMillis) {
         this.output = output;
@@ -73,7 +76,7 @@ final class Engine extends TransportImpl {
         this.clientSessions = new @Nullable SessionFlow[maxSessions];
         setMaxFrameSize(maxFrameBytes);
         setChannelMax(maxSessions - 1);
-        setIdleTimeout(2 * idleMillis); // It announces half of it.
+        setIdleTimeout(2 * idleMillis); // Proton announces half of this value.
         setEmitFlowEventOnSend(false);
         bind(connection);
         connection.collect(events);
@@ -84,7 +87,7 @@ final class Engine extends TransportImpl {
         return connection;
     }
 
-    /** Takes in what a client says, but for dispositions. What came of it are events. */
+    /** Passes a frame other than a disposition to Proton, which turns it into events. */
     void receive(int channel, FrameBody body) {
         SessionFlow session = clientSessions[channel];
         if (body instanceof Begin asked) {
@@ -98,9 +101,10 @@ final class Engine extends TransportImpl {
     }
 
     /**
-     * Takes in a disposition. One that settles the client's own messages is dropped: they get their outcome all the same.
+     * Passes a disposition to Proton. One that settles the client's own messages is dropped; those messages still get
+     * their outcome.
      *
-     * @return the delivery for which there is no event, if the range includes it; else null
+     * @return the delivery for which Proton raises no event, if the range includes it; otherwise null
      */
     SentDeliveries.@Nullable Top receiveDisposition(int channel, Disposition disposition) {
         SessionFlow session = clientSessions[channel];
@@ -113,13 +117,13 @@ final class Engine extends TransportImpl {
         handleFrame(new TransportFrame(channel, body, NO_PAYLOAD));
     }
 
-    /** Writes the answer to the begin that was just taken in, before the next frame is. */
+    /** Answers the begin that was just received. Must be called before the next frame is processed. */
     void answerBegin(int incomingWindow) {
         firstWindow = incomingWindow;
         flush();
     }
 
-    /** Lets the client send so many transfers on a session; see {@link #announceWindows}. */
+    /** Sets how many transfers the client may send on a session; see {@link #announceWindows}. */
     void setIncomingWindow(int clientChannel, int transfers) {
         SessionFlow session = clientSessions[clientChannel];
         if (session != null) {
@@ -127,18 +131,18 @@ final class Engine extends TransportImpl {
         }
     }
 
-    /** How many transfers the client takes for one of its sessions. */
+    /** How many more transfers the client accepts on a session. */
     long window(int clientChannel) {
         SessionFlow session = clientSessions[clientChannel];
         return session == null ? 0 : session.window();
     }
 
-    /** How many transfers a message of so many bytes takes, or one more. */
+    /** The number of transfer frames for a message of this size; it may be one too high. */
     int transfers(int bytes) {
         return 1 + bytes / maxOutputBytes();
     }
 
-    /** The next event; null when there is none. It is good until the next call. */
+    /** The next event, or null if there is none. It is valid until {@link #pop}. */
     @Nullable Event next() {
         return events.peek();
     }
@@ -147,7 +151,7 @@ final class Engine extends TransportImpl {
         events.pop();
     }
 
-    /** Writes all that there is to say and may be said. */
+    /** Writes all pending frames that flow control allows. */
     void flush() {
         long before;
         do {
@@ -167,10 +171,10 @@ final class Engine extends TransportImpl {
     }
 
     /**
-     * Answers a flow that asks for one, once it was taken in and all that may be written is.
+     * Answers a flow whose echo flag is set. Must be called after the flow has been processed and the output flushed.
      *
-     * @param clientChannel that it came by
-     * @param link that it speaks of; null if it speaks of the session only
+     * @param clientChannel the channel on which the flow arrived
+     * @param link the flow's link; null if the flow concerns only the session
      */
     void answer(int clientChannel, Flow asked, @Nullable Link link) {
         SessionFlow session = clientSessions[clientChannel];
@@ -187,7 +191,7 @@ final class Engine extends TransportImpl {
             dispositions.add(channel, disposition);
             return;
         } else if (!(body instanceof Transfer)) {
-            dispositions.flush(); // Before anything ends that they speak of.
+            dispositions.flush(); // Dispositions must precede the end of their link or session.
         }
         SessionFlow session = sessions.get(channel);
         if (body instanceof Begin answer) {
@@ -224,7 +228,10 @@ final class Engine extends TransportImpl {
                         tooLarge);
     }
 
-    /** What the client takes, and no more than it may send itself: a long frame would hold up others. */
+    /**
+     * The outgoing frame limit: the client's, but at most the broker's own, because a long frame would delay other
+     * links.
+     */
     private int maxOutputBytes() {
         int remote = getRemoteMaxFrameSize();
         return remote <= 0 ? getMaxFrameSize() : Math.min(remote, getMaxFrameSize());

@@ -13,18 +13,18 @@ import org.apache.qpid.proton.codec.ReadableBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames of AMQP 1.0 (part 2, section 2.3): what proton's codec says of their bodies, and the eight bytes before these. Every
- * thread has one, as proton's tables of types take more memory than a connection should.
+ * Reads and writes AMQP 1.0 frames (part 2, section 2.3): the eight-byte header here, and the body with Proton's codec.
+ * There is one instance per thread, because Proton's type tables are too large to keep for each connection.
  */
 public final class FrameCodec {
     static final int HEADER_BYTES = 8;
 
-    /** Types of frames. */
+    /** Frame types. */
     public static final int AMQP = 0;
 
     public static final int SASL = 1;
 
-    /** Room for what comes before a payload, mostly. */
+    /** The space reserved for the frame header and performative, which is usually enough. */
     private static final int PERFORMATIVE_ROOM = 128;
 
     private static final int WORD_BYTES = 4;
@@ -40,25 +40,25 @@ public final class FrameCodec {
         encoder.setByteBuffer(output);
     }
 
-    /** That of this thread. */
+    /** Returns the current thread's codec. */
     public static FrameCodec get() {
         return CODECS.get();
     }
 
     /**
-     * A frame as it came.
+     * A received frame.
      *
-     * @param body what proton made of it; null: it is empty, as a heartbeat is
-     * @param payload what follows the body; may be empty. It is good as long as nothing more is written to the buffer
+     * @param body the decoded performative; null for an empty frame, such as a heartbeat
+     * @param payload the bytes after the body, possibly none. They are valid until the input buffer is written again
      */
     public record Frame(int channel, @Nullable Object body, ByteBuf payload) {}
 
     /**
-     * Takes a frame out of a buffer; null when there is no whole one yet.
+     * Reads a frame from a buffer, or returns null if the frame is not complete yet.
      *
-     * @param type the only one that may come now
-     * @param maxBytes the largest that may come
-     * @throws AmqpException FRAME_ERROR when this is no frame, SYNTAX_ERROR when its body is nothing
+     * @param type the frame type that is expected
+     * @param maxBytes the largest frame allowed
+     * @throws AmqpException FRAME_ERROR if the header is invalid, SYNTAX_ERROR if the body cannot be decoded
      */
     public @Nullable Frame read(ByteBuf in, int type, int maxBytes) {
         if (in.readableBytes() < HEADER_BYTES) {
@@ -98,7 +98,7 @@ public final class FrameCodec {
                             : Unpooled.EMPTY_BUFFER);
         } catch (DecodeException | IllegalArgumentException | IndexOutOfBoundsException | ClassCastException e) {
             throw new AmqpException(ReplyCode.SYNTAX_ERROR, "cannot decode the frame body: " + e.getMessage());
-        } catch (RuntimeException e) { // Proton's decoder lets through whatever its parts throw.
+        } catch (RuntimeException e) { // Proton's decoder can throw any runtime exception on bad input.
             throw new AmqpException(ReplyCode.SYNTAX_ERROR, "cannot decode the frame body: " + e);
         }
     }
@@ -109,9 +109,9 @@ public final class FrameCodec {
     }
 
     /**
-     * Writes a frame with as much of a payload as it has room for.
+     * Writes a frame with as much of the payload as fits.
      *
-     * @param tooLarge run before the body is written once more, when there is not room for all
+     * @param tooLarge called if only part of the payload fits; the body is then encoded again
      */
     void write(
             ByteBuf out,
@@ -139,7 +139,7 @@ public final class FrameCodec {
         output.to(Unpooled.EMPTY_BUFFER);
     }
 
-    /** A value alone. */
+    /** Encodes a single value without a frame. */
     ByteBuf encode(Object value) {
         ByteBuf out = Unpooled.buffer();
         output.to(out);
@@ -155,7 +155,7 @@ public final class FrameCodec {
         payload.limit(limit);
     }
 
-    /** How much room a frame with such a payload takes, mostly. */
+    /** Estimates the size of a frame with this payload. */
     static int room(@Nullable ReadableBuffer payload, int maxBytes) {
         return payload == null ? PERFORMATIVE_ROOM : Math.min(PERFORMATIVE_ROOM + payload.remaining(), maxBytes);
     }

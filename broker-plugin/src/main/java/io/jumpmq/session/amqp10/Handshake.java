@@ -23,24 +23,30 @@ import org.apache.qpid.proton.amqp.transport.Close;
 import org.apache.qpid.proton.amqp.transport.Open;
 import org.jspecify.annotations.Nullable;
 
-/** How a connection is opened: who it is, then its limits and virtual host. Each step knows what came before. */
+/**
+ * The states of the opening handshake: SASL, the AMQP header, and the open frame with the limits and virtual host. Each
+ * state carries the results of the earlier ones.
+ */
 sealed interface Handshake extends ConnectionState {
-    /** The largest frame before the client has logged in and said how large its own may be, as in RabbitMQ. */
+    /** The largest frame that is accepted until the connection is open, as in RabbitMQ. */
     int MAX_BYTES = 8192;
 
-    /** What every side has to take (part 2, section 2.7.1). */
+    /** The frame size that every peer must accept (part 2, section 2.7.1). */
     int MIN_BYTES = 512;
 
-    /** A client that wants to hear something more often would not always do. */
+    /** The shortest idle time-out that a client may request. The broker cannot reliably send heartbeats more often. */
     int MIN_IDLE_MILLIS = 1000;
 
-    /** What clients of RabbitMQ call the property with a connection's name. */
+    /** The property in which RabbitMQ's clients send the connection name. */
     String CONNECTION_NAME = "connection_name";
 
-    /** Before the name of a virtual host, where a client would give that of a server. */
+    /** The prefix that marks the hostname field of the open frame as the name of a virtual host. */
     String VHOST = "vhost:";
 
-    /** A property of an open that a close follows at once. Qpid's clients then report the close as the failure to connect. */
+    /**
+     * The property that marks an open frame as followed at once by a close. Qpid's clients then report the close as a
+     * failure to connect.
+     */
     Symbol ESTABLISHMENT_FAILED = Symbol.valueOf("amqp:connection-establishment-failed");
 
     @Override
@@ -48,12 +54,12 @@ sealed interface Handshake extends ConnectionState {
         return true;
     }
 
-    /** The server has offered its mechanisms; SASL goes on until it knows who this is. */
+    /** The broker has offered its SASL mechanisms, and the client has not authenticated yet. */
     final class AwaitingLogin implements Handshake, Login.Answer {
         private final ConnectionMachine machine;
         private final Login login;
 
-        /** The mechanism that the client has chosen without a response, so that it was asked for one. */
+        /** The mechanism that the client chose without an initial response, and for which it was sent a challenge. */
         private @Nullable Mechanism asked;
 
         AwaitingLogin(ConnectionMachine machine) {
@@ -125,7 +131,7 @@ sealed interface Handshake extends ConnectionState {
         }
     }
 
-    /** The client has logged in; AMQP begins with a header of its own. */
+    /** The client has logged in, and must now send the AMQP protocol header. */
     record AwaitingHeader(ConnectionMachine machine, Principal user, Mechanism mechanism) implements Handshake {
         @Override
         public boolean take(ByteBuf in) {
@@ -144,7 +150,7 @@ sealed interface Handshake extends ConnectionState {
         }
     }
 
-    /** All is known but limits and virtual host. */
+    /** The client must now send the open frame, which has its limits and virtual host. */
     record AwaitingOpen(ConnectionMachine machine, Principal user, Mechanism mechanism) implements Handshake {
         @Override
         public boolean take(ByteBuf in) {
@@ -204,7 +210,7 @@ sealed interface Handshake extends ConnectionState {
             return name == null ? open.getContainerId() : name.toString();
         }
 
-        /** The one that its host name names, else the default. */
+        /** The virtual host named in the hostname field, or else the default one. */
         private VirtualHost vhost(@Nullable String hostname) {
             String name = hostname != null && hostname.startsWith(VHOST) ? hostname.substring(VHOST.length()) : "/";
             VirtualHost vhost = machine.context().broker().catalog().vhost(name);

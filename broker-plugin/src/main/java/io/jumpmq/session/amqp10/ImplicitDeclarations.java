@@ -19,9 +19,9 @@ import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What links declare by being attached. Those whose client wants a temporary queue, as JMS has them: one that goes with the link. Those with
- * addresses of RabbitMQ 3: the queue that they name, if there is none; and for who consumes from an exchange, a queue that is bound to it
- * and goes with the link.
+ * Declares the queues that attaching a link implies. A link that asks for a temporary queue, as JMS clients do, gets
+ * one that is deleted with the link. A RabbitMQ 3 queue address declares the queue if it does not exist. A RabbitMQ 3
+ * exchange source gets a queue that is bound to the exchange and deleted with the link.
  */
 final class ImplicitDeclarations {
     private final OpenConnection connection;
@@ -31,11 +31,13 @@ final class ImplicitDeclarations {
     }
 
     /**
-     * Declares what a link needs, if that is anything, and goes on.
+     * Makes the declarations that a link needs, if any, and then calls one of the two callbacks.
      *
-     * @param refused told when the catalog refuses it
-     * @param declared given the queue that was bound for a link that consumes from an exchange; null for any other link
-     * @throws AmqpException when the user may not have that declared, such addresses are switched off, or the source is unsupported
+     * @param refused receives the error if the catalog refuses a declaration
+     * @param declared receives the name of the bound queue for a link that consumes from an exchange, and null for any
+     *     other link
+     * @throws AmqpException if the user lacks a permission, the address format is disabled, or the source is
+     *     unsupported
      */
     void before(Link link, Consumer<AmqpException> refused, Consumer<@Nullable String> declared) {
         Terminus terminus = terminus(link);
@@ -65,7 +67,7 @@ final class ImplicitDeclarations {
         }
     }
 
-    /** Deletes the queue that a link has by {@link #before} and that goes with it, if there is one; then goes on. */
+    /** Deletes the temporary queue that {@link #before} declared for a link, if any, and then runs {@code then}. */
     void withdraw(Link link, Runnable then) {
         Terminus terminus = terminus(link);
         if (terminus != null && isTemporaryQueue(terminus)) {
@@ -89,7 +91,7 @@ final class ImplicitDeclarations {
         return terminus.getDynamic() && Termini.has(terminus, Termini.TEMPORARY_QUEUE);
     }
 
-    /** The broker's end, as the client wants it; null: it is none with an address. */
+    /** The terminus that the client requests for the broker's end of the link; null unless it is a source or target. */
     private static @Nullable Terminus terminus(Link link) {
         if (link instanceof Sender) {
             return link.getRemoteSource() instanceof Source source ? source : null;

@@ -4,12 +4,12 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import org.apache.qpid.proton.engine.Sender;
 
 /**
- * The credit of a link that delivers. What the client has given is in three places: with the queue, which may use it at any time;
- * with deliveries that wait to be written; and with proton, which counts both of these until they are sent. So none is ever sent
- * beyond it. Belongs to its connection's loop.
+ * Tracks the credit of a link that delivers messages. Credit from the client is either granted to the queue, which may
+ * use it at any time, or taken by deliveries that wait to be written. Proton counts both as link credit until the
+ * deliveries are sent, so no delivery exceeds the client's credit. Belongs to its connection's loop.
  */
 final class LinkCredit {
-    /** Tells the queue: {@link QueuePort#credit}. */
+    /** Passes credit to the queue; see {@link QueuePort#credit}. */
     interface Output {
         void credit(int count, boolean drain);
     }
@@ -17,19 +17,19 @@ final class LinkCredit {
     private final Sender link;
     private final Output queue;
 
-    /** With the queue: neither used by a delivery nor returned. */
+    /** Credit that was granted to the queue, and has been neither used by a delivery nor returned. */
     private int granted;
 
-    /** Deliveries that came and were not given to proton. */
+    /** Deliveries that have arrived from the queue and have not been passed to Proton. */
     private int waiting;
 
-    /** Whether the queue was told to return what it cannot use, and has not answered. */
+    /** Whether the queue was asked to return unused credit and has not answered yet. */
     private boolean recalled;
 
-    /** Delivered, and not told to the queue as written. In bytes. */
+    /** The bytes that the queue has delivered and that have not been reported to it as written. */
     private int windowBytes;
 
-    /** Whether the queue may have stopped for its window since it was told to drain, and not for want of messages. */
+    /** Whether the queue may have stopped a drain because its byte window was full, and not because it was empty. */
     private boolean heldUp;
 
     LinkCredit(Sender link, Output queue) {
@@ -37,7 +37,7 @@ final class LinkCredit {
         this.queue = queue;
     }
 
-    /** The client has said how much it gives, and whether it wants back what cannot be used. */
+    /** Passes the client's current credit and drain flag on to the queue. */
     void update() {
         int more = link.getCredit() - waiting - granted;
         boolean drain = link.getDrain();
@@ -55,7 +55,7 @@ final class LinkCredit {
         queue.credit(count, drain);
     }
 
-    /** The queue has used one. */
+    /** Records that the queue has used one credit for a delivery of this size. */
     void delivered(int bytes) {
         granted--;
         waiting++;
@@ -64,17 +64,17 @@ final class LinkCredit {
         recalled &= granted > 0;
     }
 
-    /** A delivery was given to proton. */
+    /** Records that a delivery was passed to Proton. */
     void wrote() {
         waiting--;
     }
 
-    /** The queue was told that so much has left. */
+    /** Records that these bytes were reported to the queue as written. */
     void told(int bytes) {
         windowBytes -= bytes;
     }
 
-    /** The queue could not use so much. */
+    /** Takes back credit that the queue could not use. */
     void returned(int count) {
         granted -= count;
         recalled = false;
@@ -84,10 +84,10 @@ final class LinkCredit {
     }
 
     /**
-     * Gives back to the client what it wants back, once nothing can use it any more: to be asked when proton has written what it
-     * may, as it would give back what its deliveries need, too.
+     * Completes a drain once no delivery can use the remaining credit. Must be called after Proton has flushed, because
+     * Proton would otherwise also drain the credit that its queued deliveries need.
      *
-     * @return whether nothing is left to give back
+     * @return whether no drain is pending any more
      */
     boolean drained() {
         if (!link.getDrain() || (link.getCredit() <= 0 && link.getQueued() == 0)) {
@@ -95,7 +95,7 @@ final class LinkCredit {
         } else if (granted > 0 || waiting > 0 || link.getQueued() > 0) {
             return false;
         } else if (heldUp) {
-            grant(link.getCredit(), true); // There may be more now.
+            grant(link.getCredit(), true); // The queue may have more messages to deliver.
             return false;
         }
         link.drained();

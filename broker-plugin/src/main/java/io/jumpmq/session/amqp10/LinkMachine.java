@@ -18,30 +18,30 @@ interface LinkMachine {
 
     Link link();
 
-    /** The client has credit for us, or wants it back. */
+    /** Handles a flow: the client has changed the link's credit or requested a drain. */
     default void onFlow() {}
 
     /**
-     * A transfer has come, or the client has said something of a delivery.
+     * Handles a transfer or a disposition from the client.
      *
-     * @param payload of the transfer
+     * @param payload the transfer's payload
      */
     void onDelivery(Delivery delivery, ByteBuf payload);
 
-    /** Time has passed. */
+    /** Called about once a second. */
     default void onTick(long nowMillis) {}
 
     /**
      * Checks the link against the user's current permissions.
      *
-     * @throws io.jumpmq.value.AmqpException ACCESS_REFUSED when the user may no longer have it
+     * @throws io.jumpmq.value.AmqpException ACCESS_REFUSED if the user has lost a permission that the link needs
      */
     default void requirePermitted() {}
 
     /**
-     * The client leaves it.
+     * Handles the client's detach.
      *
-     * @param closed the flag of its detach, which the answer repeats
+     * @param closed the detach frame's closed flag, which the reply repeats
      */
     default void onDetach(boolean closed) {
         session().detached(this, closed);
@@ -50,12 +50,12 @@ interface LinkMachine {
     /** See {@link Departure#include}. */
     default void includeIn(Departure departure) {}
 
-    /** Gives back what it holds, then goes on. */
+    /** Releases the link's resources, and then runs {@code then}. */
     default void close(Departure departure, Runnable then) {
         then.run();
     }
 
-    /** For operators. */
+    /** Returns a snapshot for the management API. */
     default LinkInfo describeLink() {
         Link link = link();
         boolean incoming = link instanceof Receiver;
@@ -66,7 +66,7 @@ interface LinkMachine {
         return new LinkInfo(link.getName(), incoming, address, settled, link.getCredit(), link.getUnsettled());
     }
 
-    /** The consumer behind it, for operators; null unless it consumes. */
+    /** Returns a snapshot of the link's consumer, or null if the link does not consume from a queue. */
     default @Nullable ConsumerInfo describe() {
         return null;
     }

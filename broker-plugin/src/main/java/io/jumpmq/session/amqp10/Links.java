@@ -10,15 +10,15 @@ import org.apache.qpid.proton.engine.Receiver;
 import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out what a client wants of a link. */
+/** Chooses the kind of {@link LinkMachine} for a client's attach. */
 final class Links {
     private Links() {}
 
     /**
-     * The broker's end of a link.
+     * Creates the broker's end of a link.
      *
      * @param subscription the queue that was bound for a link that consumes from an exchange; null for any other link
-     * @throws AmqpException when the client may not have it
+     * @throws AmqpException if the link is refused
      */
     static LinkMachine attach(SessionMachine session, Link link, @Nullable String subscription) {
         return link instanceof Receiver receiver

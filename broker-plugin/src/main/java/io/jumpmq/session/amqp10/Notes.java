@@ -13,17 +13,18 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What clients note on messages that they give back: annotations, for whoever gets them next. */
+/** Applies the annotations of a modified outcome to a message, for its next consumer. */
 final class Notes {
-    /** What a message says before its body must not grow for ever. */
+    /** Limits the header, which could otherwise grow with every return. */
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
     private Notes() {}
 
     /**
-     * A message's header with these annotations, in its own format; those of the same names are replaced.
+     * Returns the header with these annotations added, in its original format. Annotations with the same names are
+     * replaced.
      *
-     * @throws AmqpException RESOURCE_ERROR when it would become too long
+     * @throws AmqpException RESOURCE_ERROR if the header would become too large
      */
     static MessageHeader on(MessageHeader header, Map<?, ?> annotations) {
         ByteBuf map = FrameCodec.get().encode(annotations);
@@ -38,7 +39,7 @@ final class Notes {
         return noted;
     }
 
-    /** In another protocol they are headers. */
+    /** For a message in another protocol's format, the annotations become headers. */
     private static MessageHeader other(MessageHeader header, ByteBuf map) {
         FieldTableWriter writer = new FieldTableWriter();
         writer.add(map, Amqp10Header::headerOf);

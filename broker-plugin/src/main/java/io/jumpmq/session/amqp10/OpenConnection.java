@@ -45,9 +45,12 @@ import org.apache.qpid.proton.engine.Sender;
 import org.apache.qpid.proton.engine.Session;
 import org.jspecify.annotations.Nullable;
 
-/** A connection whose user is known and in a virtual host: its sessions, and what they ask of it. */
+/**
+ * The open state of an AMQP 1.0 connection. It owns the sessions, and passes frames between them, Proton and the
+ * socket.
+ */
 final class OpenConnection extends Admitted implements ManagementNode.Client, ConnectionState {
-    /** As many sessions as RabbitMQ lets a connection have, and links a session. */
+    /** RabbitMQ's limits of sessions per connection and links per session. */
     static final int MAX_SESSIONS = 64;
 
     static final int MAX_LINKS = 256;
@@ -57,7 +60,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     private static final Symbol[] CAPABILITIES = {Symbol.valueOf("LINK_PAIR_V1_0"), Symbol.valueOf("ANONYMOUS-RELAY")};
 
-    /** Where no frame size is configured. */
+    /** The frame limit if frame_max is 0. */
     private static final int MAX_FRAME_BYTES = ConnectionSettings.DEFAULT.frameMaxBytes();
 
     private final ConnectionMachine machine;
@@ -66,7 +69,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     private final Engine engine;
     private final int maxFrameBytes;
 
-    /** By the channel that the client has given them. */
+    /** The sessions, indexed by the client's channel number. */
     private final @Nullable SessionMachine[] sessions = new @Nullable SessionMachine[MAX_SESSIONS];
 
     private boolean flushDue;
@@ -74,12 +77,12 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     /** Whether the sessions' incoming windows are narrowed for an alarm. */
     private boolean narrowed;
 
-    /** The channel of the frame that proton has taken last, and what came behind its body. */
+    /** The channel and payload of the frame that is being processed. */
     private int channel;
 
     private ByteBuf payload = Unpooled.EMPTY_BUFFER;
 
-    /** The link that it spoke of, if it was a flow. */
+    /** The link of that frame, if the frame is a flow. */
     private @Nullable Link flowed;
 
     OpenConnection(ConnectionMachine machine, Mechanism mechanism, Open open, Admission admission) {
@@ -109,7 +112,10 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         gate().watchAlarms(this::adjustWindows);
     }
 
-    /** The cluster's, which clients compare with where the management node says that queues are. */
+    /**
+     * The cluster name, used as the container id. Clients compare it with the queue locations that the management node
+     * reports.
+     */
     static String name(ConnectionContext context) {
         return Objects.requireNonNullElse(context.serverProperties().text("cluster_name"), "");
     }
@@ -129,7 +135,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         return properties;
     }
 
-    // Frames in.
+    // Incoming frames.
 
     @Override
     public boolean take(ByteBuf in) {
@@ -174,7 +180,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         machine.close(departure(close.getError()), this::sayClose);
     }
 
-    /** The client ends a link, a session or the connection, perhaps with an error. */
+    /** The departure for a link, session or connection that the client closes, with or without an error. */
     Departure departure(@Nullable ErrorCondition error) {
         return error == null || error.getCondition() == null
                 ? Departure.closed(context())
@@ -201,7 +207,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "no session on channel " + channel);
         }
         if (body instanceof Attach || body instanceof Detach || body instanceof End) {
-            flush(); // Proton answers no beginning behind its end, and a name is free when its link's end is told.
+            flush(); // Proton skips a reply once its endpoint has closed, and frees a link's name only when its detach
+                     // is written.
         }
         if (session.isOpen() || body instanceof End) {
             session.guard(() -> {
@@ -230,17 +237,20 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 flush();
                 engine.answer(channel, flow, flowed);
             }
-        } // Else it was on its way when the session ended.
+        } // Otherwise the frame was in flight when the session ended, and is ignored.
     }
 
-    /** Proton takes the upper half of all credit for less than none. */
+    /** Caps link credit at 2^31-1, because Proton reads larger values as negative. */
     private static void bound(Flow flow) {
         if (flow.getLinkCredit() != null && flow.getLinkCredit().intValue() < 0) {
             flow.setLinkCredit(UnsignedInteger.valueOf(Integer.MAX_VALUE));
         }
     }
 
-    /** A client may take back credit that deliveries in flight have used. Proton would read the negative rest as a huge one. */
+    /**
+     * A client may withdraw credit that deliveries in flight have already used. This raises the negative remainder to
+     * 0, because Proton would read it as a huge credit.
+     */
     private void forgiveOverdraft(Flow flow, Sender link) {
         int credit = link.getCredit() + link.getQueued();
         if (credit < 0) {
@@ -250,7 +260,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         }
     }
 
-    /** Some mistakes have proton end the whole connection. */
+    /** Throws if Proton has failed the whole connection, which it does for some protocol errors. */
     private void requireSound() {
         ErrorCondition condition = engine.getCondition();
         if (condition != null) {
@@ -258,7 +268,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         }
     }
 
-    /** Has proton take a frame. What it throws is its way of saying that the client has made a mistake. */
+    /** Passes a frame to Proton. An exception from Proton means that the client has violated the protocol. */
     private void receive(SessionMachine session, FrameBody body) {
         if (body instanceof Disposition disposition) {
             SentDeliveries.Top top = engine.receiveDisposition(channel, disposition);
@@ -297,7 +307,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 on(flowed, LinkMachine::onFlow);
             }
             case DELIVERY -> on(event.getLink(), link -> link.onDelivery(event.getDelivery(), payload));
-            default -> {} // What proton tells of itself.
+            default -> {} // Proton's local events need no handling.
         }
     }
 
@@ -319,19 +329,19 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         }
     }
 
-    /** A session that had begun has ended. */
+    /** Stops counting an ended session against the user's channel limit. */
     void ended() {
         admission().endChannel();
     }
 
-    /** A session is no more, and its channel free. */
+    /** Removes a session, which frees its channel number. */
     void remove(SessionMachine session) {
         sessions[session.number()] = null;
     }
 
-    // Frames out.
+    // Outgoing frames.
 
-    /** Has proton write what there is to write, when the turn ends. */
+    /** Schedules a flush of Proton's pending frames for the end of the loop's turn. */
     void flushLater() {
         if (!flushDue) {
             flushDue = true;
@@ -345,12 +355,12 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         }
     }
 
-    /** How many transfers the client takes for a session. */
+    /** How many more transfers the client accepts on a session. */
     long window(SessionMachine session) {
         return engine.window(session.number());
     }
 
-    /** {@link Engine#transfers}. */
+    /** See {@link Engine#transfers}. */
     int transfers(int bytes) {
         return engine.transfers(bytes);
     }
@@ -389,7 +399,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     public void explain(AmqpException failure) {
         engine.flush();
         engine.connection().setCondition(Conditions.of(failure));
-        engine.setCondition(engine.connection().getCondition()); // So that nothing that waits holds it up.
+        engine.setCondition(engine.connection().getCondition()); // Keeps pending deliveries from delaying the close.
         sayClose();
     }
 
@@ -398,9 +408,12 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         engine.flush();
     }
 
-    // The end.
+    // Closing.
 
-    /** Takes only the transfers. After a detach or an end their handles may mean other links, so that session's are only counted. */
+    /**
+     * Processes only the transfers. After a detach or an end, a handle may refer to another link, so that session's
+     * later messages are only counted as dropped.
+     */
     @Override
     public void onLastBytes(ByteBuf in) {
         gate().stop(admission());
@@ -446,7 +459,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         });
     }
 
-    // What sessions and operators ask.
+    // Calls from the sessions and the management API.
 
     private List<SessionMachine> sessions() {
         List<SessionMachine> all = new ArrayList<>();
@@ -487,13 +500,16 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         return machine;
     }
 
-    /** Takes nothing more from the client until this is run: proton must not see an end before a beginning was answered. */
+    /**
+     * Suspends decoding until the returned action runs. Proton must not see a detach or an end before the attach or
+     * begin has been answered.
+     */
     Runnable awaited(Runnable then) {
         Receiver<Boolean> answer = awaiting(unused -> then.run());
         return () -> answer.receive(true);
     }
 
-    /** As {@link #awaited}, for an answer. */
+    /** Like {@link #awaited}, for a reply that carries a value. */
     <M> Receiver<M> awaiting(Receiver<M> answer) {
         machine.suspend();
         Receiver<M> guarded = guarded(answer);
@@ -503,7 +519,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         };
     }
 
-    /** A receiver of what other loops say, which ends the connection if that goes wrong. */
+    /** Wraps a receiver of messages from other loops, so that an error in it closes the connection. */
     <M> Receiver<M> guarded(Receiver<M> receiver) {
         return message -> {
             machine.guard(() -> receiver.receive(message));
@@ -513,7 +529,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         };
     }
 
-    /** What it says of itself, as text; where it has no name, its container has. */
+    /** The client's properties, converted to text. The connection name defaults to the container id. */
     private FieldTable clientProperties() {
         Map<String, Object> properties = new LinkedHashMap<>();
         properties.put(Handshake.CONNECTION_NAME, open.getContainerId());

@@ -38,12 +38,12 @@ import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Receiver;
 import org.jspecify.annotations.Nullable;
 
-/** A link over which a client publishes: to one exchange, or where each message says. */
+/** A link over which a client publishes, either to the link's target or to the address in each message. */
 final class PublishingLink implements LinkMachine {
-    /** A connection is read during an alarm until it has parked this much. */
+    /** During an alarm, a connection is read until it has parked this many bytes of messages. */
     static final long MAX_PARKED_BYTES = 16 << 20;
 
-    /** How many messages a client may send before it has to hear of more credit; it hears of it at half. */
+    /** The link credit that a publisher gets. It is renewed when half has been used. */
     static final int MAX_CREDIT = 2000;
 
     private static final ErrorCondition FULL =
@@ -56,10 +56,13 @@ final class PublishingLink implements LinkMachine {
     private final SessionMachine session;
     private final Receiver link;
 
-    /** Null: each message says where it goes. */
+    /** The link's target; null if each message carries its own address. */
     private final Address.@Nullable Target address;
 
-    /** The queue that it is for, and ends with; null: it is for an exchange, for whoever waits for a reply, or for none of them alone. */
+    /**
+     * The target queue, whose deletion closes the link. Null if the target is an exchange or a reply address, or if the
+     * link has no target.
+     */
     private final @Nullable QueueRecord queue;
 
     private final ChannelCounters counters;
@@ -74,13 +77,15 @@ final class PublishingLink implements LinkMachine {
     private byte[] lastKeyBytes = {};
     private @Nullable MessageHeader lastHeader;
 
-    /** Where the last message went, good while nothing has changed. */
+    /**
+     * The destination of the last message. It stays valid while the exchange name and the routing version are the same.
+     */
     private @Nullable Destination destination;
 
     /**
      * An exchange to which the user may publish.
      *
-     * @param topics null: with any routing key
+     * @param topics the topic permissions to check; null if every routing key is allowed
      */
     private record Destination(
             String name,
@@ -98,7 +103,7 @@ final class PublishingLink implements LinkMachine {
         this.assembly = new Assembly(session.connection().machine());
         this.gate = session.connection().gate();
         if (address != null) {
-            destination(address.exchange()); // Whoever may not publish is told at once.
+            destination(address.exchange()); // Refuses the attach if the user may not publish there.
         }
         this.queue = queue(address);
         open(target);
@@ -172,7 +177,7 @@ final class PublishingLink implements LinkMachine {
         }
     }
 
-    /** Where a message goes that says so itself. */
+    /** Parses the {@code to} address of a message on a link without a target. */
     private Address.Target target(@Nullable String to) {
         Address.requirePermitted(to, session.connection().context().settings());
         return Address.to(to);
@@ -203,7 +208,10 @@ final class PublishingLink implements LinkMachine {
         }
     }
 
-    /** Rejects one message, if the link's other messages go elsewhere and the client can be told; else ends the link. */
+    /**
+     * Rejects only this message if the link has no fixed target and the message is unsettled. Otherwise, or if a
+     * permission is missing, rethrows the error.
+     */
     private void refuse(Delivery delivery, AmqpException failure) {
         if (address != null || delivery.remotelySettled() || Conditions.isUnauthorized(failure)) {
             throw failure;
@@ -308,9 +316,9 @@ final class PublishingLink implements LinkMachine {
     }
 
     /**
-     * A key as bytes; the same array if it is the same as before, as {@link Publisher#route} likes it.
+     * Encodes a routing key. A repeated key returns the same array, which speeds up {@link Publisher#route}.
      *
-     * @throws AmqpException COMMAND_INVALID when it is longer than the store and the other protocol can write it
+     * @throws AmqpException COMMAND_INVALID if the key exceeds 255 bytes, the limit of the store and of AMQP 0-9-1
      */
     private byte[] encoded(@Nullable String key) {
         String wanted = key == null ? "" : key;
@@ -326,7 +334,7 @@ final class PublishingLink implements LinkMachine {
         return lastKeyBytes;
     }
 
-    /** The last message's header, if this one says the same: it takes memory once then. */
+    /** Returns the previous message's header if this one is equal, so that the messages share one copy. */
     private MessageHeader shared(MessageHeader header) {
         if (lastHeader == null || !Arrays.equals(lastHeader.encoded(), header.encoded())) {
             lastHeader = header;
@@ -382,7 +390,7 @@ final class PublishingLink implements LinkMachine {
         }
     }
 
-    /** All queues have answered. A queue that cannot be reached is as good as none. */
+    /** Settles a message once all its queues have answered. An unreachable queue is treated like a missing one. */
     private void onOutcome(Delivery delivery, PublishOutcome outcome) {
         if (closed) {
             return;
@@ -413,7 +421,7 @@ final class PublishingLink implements LinkMachine {
         }
     }
 
-    /** Lets more come when half of it has, unless the broker is behind with what came. */
+    /** Renews the link credit once half is used, unless too many messages are still unconfirmed. */
     private void topUp() {
         if (!closed && link.getCredit() <= MAX_CREDIT / 2 && unconfirmed <= MAX_CREDIT) {
             link.flow(MAX_CREDIT - link.getCredit());

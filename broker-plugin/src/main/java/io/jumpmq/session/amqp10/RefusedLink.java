@@ -6,15 +6,16 @@ import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Link;
 import org.apache.qpid.proton.engine.Sender;
 
-/** A link that the broker has ended, until the client has, too. */
+/** A link that the broker has closed or refused, and whose detach the client has not answered yet. */
 record RefusedLink(SessionMachine session, Link link) implements LinkMachine {
     RefusedLink {
         link.setContext(this);
     }
 
     /**
-     * Lets another link have its name, though the client has not answered its end: its handle stays taken until then. Returns
-     * false while deliveries are pending that must precede the detach, or while the client is in the middle of a message.
+     * Frees the link's name for reuse, although the client has not answered the detach; the handle stays taken until it
+     * does. Returns false while deliveries are pending that must precede the detach, or while the client is in the
+     * middle of a message.
      */
     boolean freeName() {
         Delivery current = link.current();
@@ -25,7 +26,10 @@ record RefusedLink(SessionMachine session, Link link) implements LinkMachine {
         return idle;
     }
 
-    /** Proton forgets a settled delivery, and then fails on its next frame. */
+    /**
+     * Whether more frames of this delivery will follow. It must not be settled yet, or Proton would forget it and fail
+     * on the next frame.
+     */
     private static boolean isArriving(Delivery delivery) {
         return delivery.isPartial() && !delivery.isAborted();
     }

@@ -14,8 +14,8 @@ import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Sender;
 
 /**
- * A link whose client has asked for a node of its own: an address for direct replies, with no queue behind it. What comes while the
- * client gives no credit is lost.
+ * A link with a dynamic source, which receives direct replies at an address without a queue. A reply that arrives while
+ * the link has no credit is dropped.
  *
  * @see <a href="https://www.rabbitmq.com/docs/direct-reply-to">RabbitMQ's direct reply-to</a>
  */

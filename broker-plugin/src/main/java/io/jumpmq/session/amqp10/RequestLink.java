@@ -17,7 +17,7 @@ import org.apache.qpid.proton.engine.Receiver;
 
 /** A link with requests to the management node, which answers them in their order over the {@link ResponseLink} of the same name. */
 final class RequestLink implements LinkMachine {
-    /** How many requests may wait. */
+    /** The number of requests that may be outstanding. */
     private static final int CREDIT = 8;
 
     private final SessionMachine session;
@@ -74,7 +74,7 @@ final class RequestLink implements LinkMachine {
         byte[] request = busy || closed ? null : waiting.poll();
         if (request != null) {
             busy = true;
-            // Its mistakes end the whole session, as RabbitMQ's clients expect.
+            // An error here ends the whole session, as RabbitMQ's clients expect.
             session.guard(() -> node.request(request, this::answer));
         }
     }

@@ -10,7 +10,10 @@ import org.apache.qpid.proton.codec.ReadableBuffer;
 import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Sender;
 
-/** A link over which messages go that no queue keeps. They wait here for credit, and whoever sends them waits, too. */
+/**
+ * A link that sends messages which are not in a queue: management responses and direct replies. They wait here for
+ * credit, and a callback tells the sender when each has been sent.
+ */
 final class ResponseLink implements LinkMachine {
     private final SessionMachine session;
     private final Sender link;
@@ -67,5 +70,5 @@ final class ResponseLink implements LinkMachine {
     }
 
     @Override
-    public void onDelivery(Delivery delivery, ByteBuf payload) {} // All were settled when they left.
+    public void onDelivery(Delivery delivery, ByteBuf payload) {} // All deliveries are sent pre-settled.
 }

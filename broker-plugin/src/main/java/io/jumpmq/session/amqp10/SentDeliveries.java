@@ -19,7 +19,7 @@ final class SentDeliveries {
     /** The delivery with the id 2^32-1, which has to be settled without proton. */
     record Top(String linkName, Binary tag) {}
 
-    /** Notes an id. Returns whether it is the top one, for which {@link #wroteTop} has to follow. */
+    /** Records a delivery id. Returns whether it is 2^32-1, in which case the caller must call {@link #wroteTop}. */
     boolean wrote(UnsignedInteger id) {
         highestId = Math.max(highestId, id.longValue());
         return id.longValue() == TOP_ID;

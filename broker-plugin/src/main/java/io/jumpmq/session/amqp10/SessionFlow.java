@@ -15,9 +15,10 @@ import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a flow says of one session. Proton writes one only when it has news, and keeps to itself what it would say: this looks at
- * all that it writes, so that a client that asks for a flow gets one, and proton no deliveries that it would have to keep. It also
- * narrows the incoming window, which proton always keeps wide open.
+ * Tracks the flow-control state of one session by observing the frames that Proton writes. Proton does not expose this
+ * state, and writes a flow only after a change. The broker needs the state to answer echo requests, and to give Proton
+ * no deliveries beyond the client's window. This class also narrows the incoming window, which Proton always keeps
+ * fully open.
  */
 final class SessionFlow {
     /** The incoming window while nothing limits it. */
@@ -29,7 +30,7 @@ final class SessionFlow {
     private final int initialOutgoingId;
     private final UnsignedInteger outgoingWindow;
 
-    /** Our handles of links that deliver, by name, and of those that take messages. */
+    /** The broker's handles of its sending and receiving links, by link name. */
     private final Map<String, UnsignedInteger> senders = new HashMap<>();
 
     private final Map<String, UnsignedInteger> receivers = new HashMap<>();
@@ -37,20 +38,20 @@ final class SessionFlow {
     private int nextOutgoingId;
     private int nextIncomingId;
 
-    /** The first transfer that is beyond the client's window. */
+    /** The id of the first transfer beyond the client's window. */
     private int windowEnd;
 
     /** How many transfers the client may send from now on. */
     private int incomingWindow;
 
-    /** Whether the client has yet to learn that. */
+    /** Whether the incoming window has yet to be announced to the client. */
     private boolean flowDue;
 
     /**
-     * Of a session that the client has begun.
+     * Creates the state of a session that the client has begun.
      *
-     * @param channel the one that proton has given it
-     * @param answer proton's answer, which has not been written yet
+     * @param channel the outgoing channel that Proton has assigned
+     * @param answer Proton's begin frame, which has not been written yet
      */
     SessionFlow(int channel, Begin asked, Begin answer) {
         this.channel = channel;
@@ -70,7 +71,7 @@ final class SessionFlow {
         return sent;
     }
 
-    /** Proton has written this for the session. */
+    /** Records a frame that Proton has written for this session. */
     void wrote(FrameBody body) {
         if (body instanceof Transfer transfer) {
             nextOutgoingId++;
@@ -95,7 +96,10 @@ final class SessionFlow {
 
     // The incoming window.
 
-    /** A transfer has arrived. It uses up a narrow window, or exceeds a shut one, so the client gets that window again. */
+    /**
+     * Counts a received transfer. If the window is limited, the transfer has used it up or exceeded it, so it is
+     * announced again.
+     */
     void received() {
         nextIncomingId++;
         flowDue |= incomingWindow != UNLIMITED;
@@ -117,7 +121,7 @@ final class SessionFlow {
         return flowDue;
     }
 
-    /** A flow about the session alone, which is about to be written. */
+    /** Builds a session-level flow, which the caller must write. */
     Flow flow() {
         Flow flow = new Flow();
         flow.setNextIncomingId(UnsignedInteger.valueOf(nextIncomingId));
@@ -130,8 +134,9 @@ final class SessionFlow {
     // The client's window.
 
     /**
-     * The client says how many transfers it takes, counting those in flight (part 2, section 2.5.6). The flow is changed to what
-     * remains now, which is never less than none: proton would read a negative window as a huge one.
+     * Records the client's incoming window, which includes the transfers in flight (part 2, section 2.5.6). The flow is
+     * rewritten to the window that remains now, and at least 0, because Proton would read a negative window as a huge
+     * one.
      */
     void heard(Flow flow) {
         int from = flow.getNextIncomingId() == null
@@ -144,20 +149,20 @@ final class SessionFlow {
         flow.setIncomingWindow(UnsignedInteger.valueOf(window));
     }
 
-    /** How many more transfers the client takes. */
+    /** How many more transfers the client accepts. */
     long window() {
         return Integer.toUnsignedLong(windowEnd - nextOutgoingId);
     }
 
     /**
-     * Answers a flow that was just taken in.
+     * Builds the reply to a flow that was just received.
      *
-     * @param link that it speaks of; null if it speaks of the session only
+     * @param link the flow's link; null if the flow concerns only the session
      */
     Flow answer(Flow asked, @Nullable Link link) {
         Flow flow = flow();
         if (link instanceof Sender && senders.containsKey(link.getName())) {
-            int credit = link.getCredit() + link.getQueued(); // Proton takes it from what is queued, too.
+            int credit = link.getCredit() + link.getQueued(); // Proton has already deducted queued deliveries.
             int count = asked.getDeliveryCount() == null
                     ? 0
                     : asked.getDeliveryCount().intValue();

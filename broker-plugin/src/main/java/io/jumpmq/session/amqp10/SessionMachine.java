@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One session of a connection: its links, and what waits to be sent over them. Belongs to its connection's loop. */
 final class SessionMachine {
-    /** So much is given to proton before it has to write some of it: what the client's window holds up waits here. */
+    /** The most that is passed to Proton before it must write some of it. Further deliveries wait in this class. */
     private static final int MAX_OUTGOING_BYTES = 256 << 10;
 
     private final int number;
@@ -45,17 +45,20 @@ final class SessionMachine {
     /** The handles that the client uses. */
     private final BitSet handles = new BitSet();
 
-    /** Deliveries of all its links, in the order in which they came from queues: none starves another. */
+    /**
+     * The unwritten deliveries of all links, in the order in which they arrived from the queues, so that no link
+     * starves another.
+     */
     private final ArrayDeque<ConsumingLink.Waiting> waiting = new ArrayDeque<>();
 
-    /** Links whose clients want back what credit cannot be used. */
+    /** Links whose clients have requested a drain. */
     private final Set<ConsumingLink> draining = new LinkedHashSet<>();
 
     private final Returns returns = new Returns();
     private final ImplicitDeclarations declarations;
     private boolean open;
 
-    /** The bytes of deliveries that proton held back for the client's window when the current flush began. */
+    /** The bytes of deliveries that Proton held back for the client's window when the current flush began. */
     private int heldBackBytes;
 
     SessionMachine(int number, Session session, OpenConnection connection) {
@@ -72,7 +75,7 @@ final class SessionMachine {
         return (SessionMachine) session.getContext();
     }
 
-    /** Its user may have it. */
+    /** Marks the session as open, after it has passed the user's channel limit. */
     void begin() {
         open = true;
         connection.context().broker().counters().channels(loop()).channelOpened();
@@ -102,9 +105,9 @@ final class SessionMachine {
         return open && connection.isOpen();
     }
 
-    // Mistakes, on the smallest scope.
+    // Error handling: an error closes only the link or session that caused it.
 
-    /** Does something for the whole session: a mistake met there ends it. */
+    /** Runs an action, and ends the session if it fails with a protocol error. */
     void guard(Runnable action) {
         try {
             action.run();
@@ -113,7 +116,10 @@ final class SessionMachine {
         }
     }
 
-    /** Does something for one link: a mistake met there ends that alone, but a missing permission ends the session. */
+    /**
+     * Runs an action for one link. A protocol error closes only that link, except that a missing permission ends the
+     * session.
+     */
     void guard(LinkMachine link, Runnable action) {
         try {
             action.run();
@@ -122,7 +128,7 @@ final class SessionMachine {
         }
     }
 
-    /** A receiver of what other loops say to a link. */
+    /** Wraps a link's receiver of messages from other loops, with the error handling of that link. */
     <M> Receiver<M> guarded(LinkMachine link, Receiver<M> receiver) {
         return connection.guarded(message -> guard(link, () -> receiver.receive(message)));
     }
@@ -146,7 +152,7 @@ final class SessionMachine {
         }
     }
 
-    /** A missing permission does, as in RabbitMQ, whose clients expect it. */
+    /** A missing permission ends the whole session, as RabbitMQ's clients expect. */
     private static boolean endsSession(AmqpException failure) {
         return failure.reply() == ReplyCode.ACCESS_REFUSED;
     }
@@ -155,12 +161,12 @@ final class SessionMachine {
         connection.context().listener().channelFailed(number, "link '" + link.getName() + "': " + failure);
     }
 
-    /** Ends the session if the user may no longer have one of its links. */
+    /** Ends the session if the user has lost a permission that one of its links needs. */
     void recheckPermissions() {
         guard(() -> links.forEach(LinkMachine::requirePermitted));
     }
 
-    /** Ends one link, and tells its client why. */
+    /** Closes one link with this error. */
     void end(LinkMachine link, ErrorCondition why) {
         end(link, why, Departure.interrupted(connection.context()));
     }
@@ -173,7 +179,7 @@ final class SessionMachine {
         }
     }
 
-    /** Ends a link, or lets it not begin: then it is told so by an attach that leads nowhere. */
+    /** Sends a detach with an error. If the link was not attached yet, an attach without a terminus is sent first. */
     private void refuse(Link link, ErrorCondition why) {
         log(link, why.getDescription());
         links.add(new RefusedLink(this, link));
@@ -183,9 +189,9 @@ final class SessionMachine {
         connection.flushLater();
     }
 
-    // Links come and go.
+    // Attaching and detaching.
 
-    /** Whether proton may be shown this: it does not look itself. */
+    /** Validates an attach frame's handle and link name, which Proton does not check. */
     void requireMayAttach(Attach attach) {
         long handle = attach.getHandle().longValue();
         if (handle >= OpenConnection.MAX_LINKS) {
@@ -219,7 +225,7 @@ final class SessionMachine {
 
     void onAttach(Link link) {
         if (!isOpen()) {
-            return; // It has ended over the same frame.
+            return; // The same frame has ended the session.
         }
         orRefuse(
                 link,
@@ -258,7 +264,7 @@ final class SessionMachine {
         }
     }
 
-    /** A client has left a link; that is answered when what it held is back. */
+    /** Handles the client's detach, and answers it once the link's deliveries are back in the queue. */
     void detached(LinkMachine machine, boolean closed) {
         links.remove(machine);
         Departure departure = connection.departure(machine.link().getRemoteCondition());
@@ -278,7 +284,7 @@ final class SessionMachine {
         link.link().free();
     }
 
-    /** All links that are of a kind. */
+    /** The session's links of this type. */
     <L extends LinkMachine> List<L> links(Class<L> type) {
         return links.stream().filter(type::isInstance).map(type::cast).toList();
     }
@@ -289,7 +295,8 @@ final class SessionMachine {
 
     /**
      * How many transfers the client may send while its connection's gate is closed. A message that has begun is
-     * completed, frame by frame, because half of it would keep a memory alarm up. A session that only manages is not limited.
+     * completed, frame by frame, because a partial message would sustain a memory alarm. A session with management
+     * links and no publishing links is not limited.
      */
     int windowDuringAlarm() {
         List<PublishingLink> publishing = links(PublishingLink.class);
@@ -307,8 +314,8 @@ final class SessionMachine {
     }
 
     /**
-     * Gives proton what it may write now, and nothing beyond the client's window: proton ends no link before it has written
-     * all that it was given for it. Returns whether there may be more when it has.
+     * Passes waiting deliveries to Proton, but none beyond the client's window, because Proton does not detach a link
+     * until it has written all of the link's deliveries. Returns whether more may be passed after a flush.
      */
     boolean writeWaiting() {
         boolean wrote = false;
@@ -341,7 +348,7 @@ final class SessionMachine {
         draining.add(link);
     }
 
-    /** Proton has written what it may. Returns whether there is more since then. */
+    /** Called after Proton has flushed. Returns whether a drain has completed, which needs another flush. */
     boolean onFlushed() {
         if (heldBackBytes > session.getOutgoingBytes()) {
             connection.machine().continuedDelivery(heldBackBytes - session.getOutgoingBytes());
@@ -349,14 +356,14 @@ final class SessionMachine {
         return draining.removeIf(ConsumingLink::drained);
     }
 
-    /** Takes out all that waits for one link. */
+    /** Removes and returns the waiting deliveries of one link. */
     List<ConsumingLink.Waiting> takeWaiting(ConsumingLink link) {
         List<ConsumingLink.Waiting> its = new ArrayList<>();
         waiting.removeIf(next -> next.link() == link && its.add(next));
         return its;
     }
 
-    /** Settles a delivery with others that are settled in this turn. */
+    /** Settles a delivery. Anything but an acknowledgement is batched until {@link #settled}. */
     void settle(
             QueueRecord record,
             QueuePort queue,
@@ -371,7 +378,7 @@ final class SessionMachine {
         }
     }
 
-    /** A disposition that proton was not shown: see {@link SentDeliveries}. */
+    /** Handles a disposition that bypassed Proton; see {@link SentDeliveries}. */
     void onDisposition(SentDeliveries.Top delivery, Disposition disposition) {
         for (ConsumingLink link : links(ConsumingLink.class)) {
             if (link.link().getName().equals(delivery.linkName())) {
@@ -380,14 +387,14 @@ final class SessionMachine {
         }
     }
 
-    /** A client has said all that it says in one frame. */
+    /** Sends the batched settlements to their queues. Called after each frame. */
     void settled() {
         returns.send(loop());
     }
 
-    // The end.
+    // Closing.
 
-    /** The client ends it, or has heard that it has ended. */
+    /** Handles the client's end frame, which either ends the session or answers the broker's end. */
     void onEnd() {
         closeAlone(connection.departure(session.getRemoteCondition()), connection.awaited(() -> {
             session.close();
@@ -406,7 +413,7 @@ final class SessionMachine {
         close(departure, then);
     }
 
-    /** Links leave, and what was not settled returns to its queue; then it goes on. */
+    /** Closes the links, returns unsettled deliveries to their queues, and then runs {@code then}. */
     void close(Departure departure, Runnable then) {
         if (!open) {
             then.run();
@@ -428,7 +435,7 @@ final class SessionMachine {
                 .toList();
     }
 
-    /** For operators. */
+    /** Returns a snapshot for the management API. */
     ChannelInfo describe() {
         List<ConsumerInfo> consumers = links.stream()
                 .map(LinkMachine::describe)

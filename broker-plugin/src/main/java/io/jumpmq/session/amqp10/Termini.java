@@ -18,8 +18,9 @@ import org.apache.qpid.proton.engine.Link;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The broker's end of a link (part 3, section 3.5). The answer to an attach is built from what is in force, never copied from the
- * request. Few clients read that answer, so a request is refused where the difference would cost the client messages.
+ * Validates and builds the broker's terminus of a link (part 3, section 3.5). The reply to an attach states what the
+ * broker actually does, and is never copied from the request. Few clients read that reply, so a request is refused if
+ * the difference would cost the client messages.
  */
 final class Termini {
     // Capabilities.
@@ -76,7 +77,7 @@ final class Termini {
         }
     }
 
-    /** Whether a source names an exchange, of whose messages each link gets copies of its own. */
+    /** Whether the source names an exchange, so that each link gets its own copy of the messages. */
     static boolean isSubscription(Source source) {
         return Address.boundBy(source.getAddress()) != null;
     }
@@ -98,9 +99,10 @@ final class Termini {
     }
 
     /**
-     * The source in force: it has no filter, and removes what it delivers unless it is a subscription.
+     * The source that the broker provides. It has no filter, and its distribution mode is move unless it is a
+     * subscription.
      *
-     * @param capabilities those of its node; the answer names the ones that the client asked for
+     * @param capabilities the node's capabilities; the reply lists those that the client asked for
      */
     static Source source(Source asked, Symbol... capabilities) {
         Source source = answer(asked, new Source(), capabilities);
@@ -108,7 +110,7 @@ final class Termini {
         return source;
     }
 
-    /** The target in force; see {@link #source}. */
+    /** The target that the broker provides; see {@link #source}. */
     static Target target(Target asked, Symbol... capabilities) {
         return answer(asked, new Target(), capabilities);
     }
@@ -130,7 +132,9 @@ final class Termini {
         return answer;
     }
 
-    /** Confirms that a link of the management node is one of a pair, which is the only link property that the node follows. */
+    /**
+     * Confirms the {@code paired} property of a management link. The management node supports no other link property.
+     */
     static void confirmPairing(Link link) {
         Map<Symbol, Object> asked = link.getRemoteProperties();
         if (asked != null && Boolean.TRUE.equals(asked.get(PAIRED))) {

@@ -11,7 +11,7 @@ import io.netty.buffer.Unpooled;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Answers a {@link ManagementRequest}, once: with a status as HTTP has them, and a value. */
+/** Builds and sends the one response to a {@link ManagementRequest}: an HTTP status code and a value. */
 final class ManagementAnswer {
     static final int OK = 200;
     static final int CREATED = 201;
@@ -29,17 +29,17 @@ final class ManagementAnswer {
     private final Consumer<byte[]> client;
 
     /**
-     * One that is still to be given.
+     * Creates a response that has not been sent yet.
      *
-     * @param id the request's
-     * @param client given the response, a whole message
+     * @param id the request's message id
+     * @param client receives the encoded response message
      */
     ManagementAnswer(@Nullable Object id, Consumer<byte[]> client) {
         this.id = id;
         this.client = client;
     }
 
-    /** There is nothing to tell. */
+    /** Answers with 204 No Content. */
     void done() {
         send(NO_CONTENT, out -> out.writeByte(TypeCode.NULL));
     }
@@ -53,7 +53,7 @@ final class ManagementAnswer {
         ByteBuf out = Unpooled.buffer();
         ValueWriter.section(out, Sections.PROPERTIES);
         int properties = ValueWriter.begin(out, TypeCode.LIST32);
-        ValueWriter.string(out, null); // Its own id, user and address.
+        ValueWriter.string(out, null); // message-id, user-id and to are null.
         ValueWriter.string(out, null);
         ValueWriter.string(out, null);
         ValueWriter.string(out, String.valueOf(status));

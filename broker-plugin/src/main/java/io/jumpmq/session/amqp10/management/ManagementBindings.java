@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Bindings, as the management node's clients see them. One is known by its ends, its key and a hash of its arguments. */
+/**
+ * Handles the management node's requests on bindings. A binding is identified by its source, destination, key and a
+ * hash of its arguments.
+ */
 final class ManagementBindings {
     private static final String SOURCE = "source";
     private static final String KEY = "binding_key";
@@ -51,7 +54,7 @@ final class ManagementBindings {
         node.change(bind, ManagementAnswer.BAD_REQUEST, answer, outcome -> answer.done());
     }
 
-    /** Unbinds what a location names, if it is there. */
+    /** Removes the binding with this location, if it exists. */
     void unbind(String location, ManagementAnswer answer) {
         Map<String, String> parts = new HashMap<>();
         for (String part : location.split(";", -1)) {
@@ -115,7 +118,7 @@ final class ManagementBindings {
         map.write(out);
     }
 
-    /** Tells arguments apart; empty if there are none. */
+    /** A hash that identifies a binding's arguments; empty if there are none. */
     private static String hash(FieldTable arguments) {
         if (arguments.isEmpty()) {
             return "";
@@ -131,7 +134,7 @@ final class ManagementBindings {
         node.authorization().requireBinding(ends.source, ends.kind, ends.destination, ends.key);
     }
 
-    /** Only the catalog's loop may look at bindings. */
+    /** Finds the matching bindings on the catalog's loop, the only one that may read them. */
     private void find(Ends ends, ManagementAnswer answer, Consumer<List<Change.BindingAdded>> then) {
         node.context()
                 .broker()
@@ -144,12 +147,12 @@ final class ManagementBindings {
                         node.awaiting(answer, then::accept));
     }
 
-    /** What all bindings from one exchange to one destination with one key have in common. */
+    /** The source, destination and key of a binding. Several bindings with different arguments may share them. */
     private record Ends(String source, DestinationKind kind, String destination, String key) {
         /**
-         * By what a request calls them.
+         * Validates the names from a request.
          *
-         * @throws ManagementException when it does not name them
+         * @throws ManagementException if a name is missing or invalid
          */
         static Ends of(
                 @Nullable String source, @Nullable String queue, @Nullable String exchange, @Nullable String key) {

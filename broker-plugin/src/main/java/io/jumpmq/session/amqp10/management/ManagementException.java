@@ -1,15 +1,15 @@
 package io.jumpmq.session.amqp10.management;
 
-/** A request to the management node that is answered with an error. Without a stack trace: it is an answer, not a defect. */
+/** An error response of the management node. It has no stack trace, because it is not an internal error. */
 final class ManagementException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final int status;
 
     /**
-     * An error.
+     * Creates an error response.
      *
-     * @param status as HTTP has them
+     * @param status an HTTP status code
      */
     ManagementException(int status, String text) {
         super(text, null, false, false);

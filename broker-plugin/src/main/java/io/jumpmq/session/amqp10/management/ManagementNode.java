@@ -32,11 +32,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The node {@code /management} of one connection: requests as RabbitMQ 4's clients send them, a method and a path each, and
- * responses with its status codes. Belongs to the connection's loop.
+ * The {@code /management} node of one connection. It handles the requests of RabbitMQ 4's clients, each an HTTP method
+ * and a path, and answers with RabbitMQ's status codes. Belongs to the connection's loop.
  */
 public final class ManagementNode {
-    /** How its links call it. */
+    /** The address to which management links attach. */
     public static final String ADDRESS = "/management";
 
     static final String ARGUMENTS = "arguments";
@@ -50,11 +50,10 @@ public final class ManagementNode {
     public interface Client {
         Principal user();
 
-        /** Replaces its token, runs {@code accepted}, and checks the permissions of all links again. */
+        /** Replaces the connection's token, runs {@code accepted}, and checks the permissions of all links again. */
         void replaceToken(byte[] token, Runnable accepted);
     }
 
-    /** For a client that is in this virtual host. */
     public ManagementNode(ConnectionContext context, VirtualHost vhost, Client client) {
         this.context = context;
         this.vhost = vhost;
@@ -63,12 +62,12 @@ public final class ManagementNode {
     }
 
     /**
-     * Carries out a request. Requests are handed over one after the other, each when the one before was answered.
+     * Handles a request. The caller must not pass the next request until this one has been answered.
      *
-     * @param request a whole message as it came
-     * @param answer given the whole response, on the connection's loop, now or later; once
-     * @throws AmqpException SYNTAX_ERROR when it is no request at all, ACCESS_REFUSED when the user may not do this: RabbitMQ's
-     *     clients expect their session to end then
+     * @param request the encoded request message
+     * @param answer receives the encoded response exactly once, now or later, on the connection's loop
+     * @throws AmqpException SYNTAX_ERROR if the message is not a request, or ACCESS_REFUSED if the user lacks a
+     *     permission, in which case RabbitMQ's clients expect the session to end
      */
     public void request(byte[] request, Consumer<byte[]> answer) {
         ManagementRequest asked = ManagementRequest.read(request);
@@ -97,7 +96,7 @@ public final class ManagementNode {
         }
     }
 
-    /** A path with an asterisk where it names something. */
+    /** The path's route pattern, with an asterisk in place of the resource name. */
     private static String route(List<String> path) {
         StringBuilder route = new StringBuilder();
         for (int i = 1; i < path.size(); i++) {
@@ -126,7 +125,7 @@ public final class ManagementNode {
             describe(requireQueue(name), ManagementAnswer.OK, answer);
             return;
         }
-        // Who is to answer may ask whether somebody still waits for that.
+        // A responder may check whether the requester is still listening at a reply address.
         context.broker().replies().ask(context.loop(), name, awaiting(answer, waits -> {
             if (!waits) {
                 throw noQueue(name);
@@ -288,7 +287,7 @@ public final class ManagementNode {
 
     // Names.
 
-    /** An exchange that has a name. */
+    /** Validates an exchange name, and refuses the default exchange. */
     static String requireNamed(String exchange) {
         if (exchange.isEmpty()) {
             throw new ManagementException(
@@ -306,7 +305,7 @@ public final class ManagementNode {
         return requireShort(name);
     }
 
-    /** A name or a key that can be written down. */
+    /** Refuses a name or key that exceeds 255 bytes. */
     static String requireShort(String text) {
         if (!ShortString.fits(text)) {
             throw new ManagementException(ManagementAnswer.BAD_REQUEST, "a name or key must be at most 255 bytes long");
@@ -314,7 +313,7 @@ public final class ManagementNode {
         return text;
     }
 
-    /** An argument that names an exchange, if it is there. */
+    /** Refuses an argument that is present and is not a string. */
     private static void requireText(FieldTable arguments, String name) {
         if (arguments.has(name) && arguments.text(name) == null) {
             throw new ManagementException(ManagementAnswer.BAD_REQUEST, "invalid type for arg '" + name + "'");
@@ -329,7 +328,7 @@ public final class ManagementNode {
         }
     }
 
-    // What the broker is asked.
+    // Access to the broker.
 
     VirtualHost vhost() {
         return vhost;
@@ -339,16 +338,16 @@ public final class ManagementNode {
         return context;
     }
 
-    /** What the user may do at this moment. */
+    /** The user's current permissions in the virtual host. */
     Authorization authorization() {
         return Authorization.now(context.broker().catalog(), vhost, client.user());
     }
 
     /**
-     * Has the catalog changed.
+     * Submits a catalog change.
      *
-     * @param conflict the status when it is refused as it does not fit to what is there
-     * @param then done when it is
+     * @param conflict the status for a change that conflicts with the existing state
+     * @param then receives the outcome if the change succeeds
      */
     void change(Command command, int conflict, ManagementAnswer answer, Consumer<CatalogLog.Outcome> then) {
         Receiver<CatalogLog.Outcome> made = awaiting(answer, outcome -> {
@@ -364,7 +363,7 @@ public final class ManagementNode {
                 .submit(context.loop(), command, client.user().name(), true, made);
     }
 
-    /** Receives what another loop answers, on which the client's answer depends. */
+    /** Wraps a receiver of another loop's reply, so that a failure in it becomes an error response. */
     <M> Receiver<M> awaiting(ManagementAnswer answer, Receiver<M> receiver) {
         return message -> {
             try {
@@ -376,7 +375,7 @@ public final class ManagementNode {
         };
     }
 
-    /** Does something that may be refused, which is an answer, too; unless the user may not do it. */
+    /** Runs an action, and turns a refusal into an error response. ACCESS_REFUSED is rethrown instead. */
     private static void answering(ManagementAnswer answer, Runnable action) {
         try {
             action.run();

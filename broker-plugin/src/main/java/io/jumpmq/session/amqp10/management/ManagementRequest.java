@@ -21,21 +21,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request to the management node: HTTP over AMQP, as RabbitMQ 4's clients send it.
  *
- * @param id what its response answers to, as {@link Values#id} has it
- * @param method as HTTP calls it
- * @param path its segments, of which the first is empty; percent-encoded
- * @param query what follows a question mark; empty if none does
- * @param body the fields of a map; none if it has no such body
- * @param secret the body if it is a binary or a string, as a token is; otherwise empty
+ * @param id the message id as {@link Values#id} returns it; it becomes the response's correlation id
+ * @param method the HTTP method
+ * @param path the percent-encoded path segments; the first is empty
+ * @param query the text after the question mark; empty if there is none
+ * @param body the body's fields if it is a map; otherwise empty
+ * @param secret the body if it is a binary or a string, such as a token; otherwise empty
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record ManagementRequest(
         @Nullable Object id, String method, List<String> path, String query, FieldTable body, byte[] secret) {
 
     /**
-     * Reads a message.
+     * Decodes a request message.
      *
-     * @throws io.jumpmq.value.AmqpException SYNTAX_ERROR when it is no request
+     * @throws io.jumpmq.value.AmqpException SYNTAX_ERROR if the message is not a valid request
      */
     static ManagementRequest read(byte[] message) {
         try {
@@ -100,7 +100,7 @@ record ManagementRequest(
         return bytes;
     }
 
-    /** The query's parameters, decoded; there a plus sign is a space. */
+    /** The decoded query parameters. In a query, a plus sign stands for a space. */
     Map<String, String> parameters() {
         Map<String, String> parameters = new HashMap<>();
         for (String parameter : query.split("&", -1)) {
@@ -114,9 +114,9 @@ record ManagementRequest(
     }
 
     /**
-     * A field of the body.
+     * Returns a field of the body, or the default if it is absent.
      *
-     * @throws ManagementException BAD_REQUEST when it is of another type
+     * @throws ManagementException BAD_REQUEST if the field has another type
      */
     <T> T field(String name, Class<T> type, T otherwise) {
         Object value = body.has(name) ? body.get(name) : otherwise;
@@ -132,7 +132,7 @@ record ManagementRequest(
                 .toString();
     }
 
-    /** Lets the body have these fields alone. */
+    /** Refuses a body with any field other than these. */
     void requireFields(Set<String> known) {
         for (String name : body.toMap().keySet()) {
             if (!known.contains(name)) {
@@ -144,7 +144,7 @@ record ManagementRequest(
     /**
      * Decodes a name in the path.
      *
-     * @throws ManagementException BAD_REQUEST when it is not percent-encoded
+     * @throws ManagementException BAD_REQUEST if its percent-encoding is invalid
      */
     static String decoded(String segment) {
         return decoded(segment, Percent::decode);

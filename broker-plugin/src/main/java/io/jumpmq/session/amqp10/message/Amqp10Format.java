@@ -21,17 +21,17 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages of AMQP 1.0 (part 3, section 3.2). The sections before the body are an {@link Amqp10Header}, body and footer are the
- * body. The bare message, which is all from its properties on, leaves byte for byte as it came.
+ * The AMQP 1.0 message format (part 3, section 3.2). The sections before the body form an {@link Amqp10Header}; the
+ * body sections and the footer form the body. The bare message, from the properties section on, is delivered byte for
+ * byte as it was published.
  */
 public final class Amqp10Format implements MessageFormat {
-    /** The only one. */
     public static final Amqp10Format INSTANCE = new Amqp10Format();
 
-    /** What the sections header and message-annotations take beside names and values, at most. In bytes. */
+    /** The most bytes that the header and message-annotations sections add to their names and values. */
     private static final int FRAME = 128;
 
-    /** No kind of body, or no position. */
+    /** Stands for a missing body type or a missing position. */
     private static final int NONE = -1;
 
     private static final byte[] NOTHING = {};
@@ -39,11 +39,11 @@ public final class Amqp10Format implements MessageFormat {
     private Amqp10Format() {}
 
     /**
-     * A message as its publisher's transfers brought it.
+     * A published message, split into header and body.
      *
-     * @param to where it wants to go, for a link without a target; null: it does not say
-     * @param subject its routing key, for a link whose address has none; null: it does not say
-     * @param userId who its publisher says to be; null: it does not say
+     * @param to the address for a link without a target; null if absent
+     * @param subject the routing key for a link whose address has none; null if absent
+     * @param userId the user id that the publisher claims; null if absent
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record Published(
@@ -54,9 +54,9 @@ public final class Amqp10Format implements MessageFormat {
             @Nullable String userId) {}
 
     /**
-     * Takes apart what transfers brought.
+     * Parses and validates a published message.
      *
-     * @throws AmqpException SYNTAX_ERROR when that is no message
+     * @throws AmqpException SYNTAX_ERROR if it is malformed
      */
     public static Published read(ByteBuf encoded) {
         try {
@@ -75,13 +75,13 @@ public final class Amqp10Format implements MessageFormat {
             durable = fields.truth();
             priority = fields.unsigned(0xff);
             timeToLive = fields.unsigned(TimeToLive.MAX);
-            fields.truth(); // First acquirer and delivery count are for the broker to say.
+            fields.truth(); // The broker sets first-acquirer and delivery-count itself.
             fields.unsigned(Long.MAX_VALUE);
             fields.end();
             sections.next();
         }
         if (sections.is(Sections.DELIVERY_ANNOTATIONS)) {
-            sections.skip(); // They are for the next hop, which is here.
+            sections.skip(); // They are meant only for the next hop, which is this broker.
         }
         int kept = sections.start();
         int annotationsMap = NONE;
@@ -104,7 +104,7 @@ public final class Amqp10Format implements MessageFormat {
             sections.checkMap();
         }
         int body = sections.start();
-        boolean persistent = !Boolean.FALSE.equals(durable); // Only an explicit false gives up surviving a restart.
+        boolean persistent = !Boolean.FALSE.equals(durable); // Only an explicit false makes the message transient.
         ByteBuf header =
                 Amqp10Header.begin(persistent, priority, timeToLive, sections.body(), rewritten.length + body - kept);
         header.writeBytes(rewritten).writeBytes(encoded, kept, body - kept);
@@ -117,22 +117,22 @@ public final class Amqp10Format implements MessageFormat {
                 userId == null ? null : new String(userId, UTF_8));
     }
 
-    /** What transfers to a client carry of a message in this format that comes to it for the first time. */
+    /** Encodes a message of this format for its first delivery. */
     public static ByteBuffer encode(Message message) {
         return beforeBody(message, 0, 0, new MapSection(), message.body().length)
                 .writeBytes(message.body())
                 .nioBuffer();
     }
 
-    /** As {@link #encode}, without the message's body, which follows as it is. */
+    /** Like {@link #encode}, but without the body, which the caller sends unchanged. */
     public static byte[] encodeBeforeBody(Message message) {
         return ByteBufUtil.getBytes(beforeBody(message, 0, 0, new MapSection(), 0));
     }
 
     /**
-     * As {@link #encodeBeforeBody(Message)}, of one that has been delivered before.
+     * Like {@link #encodeBeforeBody(Message)}, for a redelivery.
      *
-     * @param counts whether annotations say how often
+     * @param counts whether to add the annotations with the delivery counts
      */
     public static byte[] encodeBeforeBody(Message message, Delivery delivery, boolean counts, RetrySettings retry) {
         MapSection annotations = new MapSection();
@@ -183,7 +183,7 @@ public final class Amqp10Format implements MessageFormat {
                 : new Message(exchange, routingKey, Amqp10Header.of(properties, null, body), payload);
     }
 
-    /** Which kind of body these bytes are the sections of; NONE if they are something else. */
+    /** The type of body section that these bytes encode; NONE if they are not a valid body. */
     private static int bodyOf(byte[] bytes) {
         try {
             return new Sections(bytes, 0).body();
@@ -199,7 +199,9 @@ public final class Amqp10Format implements MessageFormat {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** The bytes of all data; any other body as it is encoded. */
+    /**
+     * Returns the concatenated contents of the data sections. Any other type of body is returned in its encoded form.
+     */
     @Override
     public byte[] payload(byte[] body) {
         Sections sections = new Sections(body, 0);

@@ -26,35 +26,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a message says before its body. Encoded: flags, priority and time to live (1, 1 and 4 bytes), which the section "header"
- * has brought, and the sections message-annotations, properties and application-properties as they came.
+ * The part of an AMQP 1.0 message before its body. It is stored as the flags, priority and time to live from the header
+ * section (1, 1 and 4 bytes), followed by the message-annotations, properties and application-properties sections as
+ * they arrived.
  *
- * <p>In other protocols its headers are its application properties, and those annotations that begin with {@code x-}. The rules are
- * RabbitMQ's (mc_amqpl).
+ * <p>For other protocols, the message's headers are its application properties and those annotations that begin with
+ * {@code x-}. The conversion follows RabbitMQ's rules (mc_amqpl).
  */
 public final class Amqp10Header extends MessageHeader {
-    /** The type, in AMQP 0-9-1, of messages whose payload are the sections of a body. */
+    /** The AMQP 0-9-1 type property of a message whose payload consists of encoded AMQP 1.0 body sections. */
     static final String ENCODED_BODY = "amqp-1.0";
 
     private static final int DURABLE = 1;
     private static final int PRIORITY = 2;
     private static final int TIME_TO_LIVE = 4;
 
-    /** It is a dead letter: nobody is the first to acquire it. */
+    /** Marks a dead letter, which is never delivered with first-acquirer set. */
     private static final int DEAD = 8;
 
-    /** The upper bits: which kind of body follows, from {@link Sections#DATA} on. */
+    /** The upper bits of the flags hold the body's section type, as an offset from {@link Sections#DATA}. */
     private static final int BODY_SHIFT = 4;
 
-    /** Where the sections begin. */
+    /** The offset of the first section. */
     private static final int FIXED = 6;
 
-    /** For what is written without being known before. In bytes. */
+    /** Spare buffer capacity, in bytes, for content whose size is not known in advance. */
     private static final int ROOM = 250;
 
     private static final int PERSISTENT = 2;
 
-    // Annotations, and what they are called as headers.
+    // The names of special annotations, and of the corresponding AMQP 0-9-1 headers.
     private static final String X = "x-";
     private static final String DEATHS = "x-opt-deaths";
     private static final String DEATHS_HEADER = "x-death";
@@ -81,7 +82,7 @@ public final class Amqp10Header extends MessageHeader {
         return Unpooled.wrappedBuffer(encoded).getUnsignedInt(2);
     }
 
-    /** Whether the annotation may be there: its name is. */
+    /** A quick check before parsing: whether the bytes contain the name {@code x-cc} anywhere. */
     private static boolean namesCopies(byte[] encoded) {
         for (int i = FIXED; i <= encoded.length - COPIES.length(); i++) {
             if (encoded[i] == 'x' && encoded[i + 1] == '-' && encoded[i + 2] == 'c' && encoded[i + 3] == 'c') {
@@ -96,16 +97,16 @@ public final class Amqp10Header extends MessageHeader {
         return sections.is(Sections.MESSAGE_ANNOTATIONS) && MapSection.seek(sections.in(), name);
     }
 
-    /** The flag that consumers see, which is the publisher's: a persistent message need not have it. */
+    /** The durable flag that consumers see. It is the publisher's, so a persistent message need not have it. */
     private boolean durable() {
         return persistent() && !hasAnnotation(encoded(), BrokerAnnotations.DURABLE_OMITTED);
     }
 
     /**
-     * Begins an encoded header; its sections follow.
+     * Starts an encoded header, to which the caller appends the sections.
      *
-     * @param body which kind of body it is for
-     * @param sectionBytes how many there will be of these, about
+     * @param body the section type of the message's body
+     * @param sectionBytes the expected size of the sections
      */
     static ByteBuf begin(
             boolean durable, @Nullable Long priority, @Nullable Long timeToLive, int body, int sectionBytes) {
@@ -119,10 +120,10 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * One that says what a message of another protocol does.
+     * Converts the properties of a message from another protocol.
      *
-     * @param type what that one calls its body; null if this one tells as well
-     * @param body which kind of body it is for
+     * @param type the message's type property; null if the body's section type already implies it
+     * @param body the section type of the message's body
      */
     static Amqp10Header of(MessageProperties properties, @Nullable String type, int body) {
         MapSection annotations = new MapSection();
@@ -152,8 +153,8 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * Adds headers to the sections in which they belong. What is left out: lists and maps, which application properties must not
-     * hold, and those whose names mean something else as annotations.
+     * Distributes headers over annotations and application properties. It omits lists and maps that would become
+     * application properties, which must not hold them, and headers whose names are reserved as annotations.
      */
     private static void add(FieldTable headers, List<Death> deaths, MapSection annotations, MapSection application) {
         if (!deaths.isEmpty()) {
@@ -178,7 +179,7 @@ public final class Amqp10Header extends MessageHeader {
         return Amqp10Format.INSTANCE;
     }
 
-    /** The value of one of the sections; null if it is not there. */
+    /** The value of a section, or null if the section is absent. */
     private @Nullable ByteBuf section(int wanted) {
         Sections sections = new Sections(encoded(), FIXED);
         while (!sections.isEnd() && !sections.is(wanted)) {
@@ -223,7 +224,7 @@ public final class Amqp10Header extends MessageHeader {
         return headers(name::equals).get(name);
     }
 
-    /** Which headers somebody wants to know. */
+    /** Selects the headers to convert. */
     private interface Wanted {
         boolean includes(String name);
     }
@@ -259,7 +260,10 @@ public final class Amqp10Header extends MessageHeader {
         return name.equals(DEATHS_HEADER) || (mayHaveCopies() && ROUTING_HEADERS.contains(name));
     }
 
-    /** What an annotation is called as a header; null for those that are none, and those that tell what is told elsewhere. */
+    /**
+     * The header name of an annotation; null if the annotation is not exposed as a header or duplicates other
+     * information.
+     */
     public static @Nullable String headerOf(String annotation) {
         return switch (annotation) {
             case DEATHS -> DEATHS_HEADER;
@@ -269,7 +273,7 @@ public final class Amqp10Header extends MessageHeader {
         };
     }
 
-    /** The other way round. */
+    /** The annotation name of a header; the inverse of {@link #headerOf}. */
     private static String annotationOf(String header) {
         return switch (header) {
             case DEATHS_HEADER -> DEATHS;
@@ -315,7 +319,7 @@ public final class Amqp10Header extends MessageHeader {
         return fitting(writer.table().text(TYPE));
     }
 
-    /** An id as a short string; what cannot be one becomes a header. */
+    /** Converts an id to a short string. An id that is binary or too long is put into a header instead. */
     private static @Nullable String shortId(@Nullable Object id, String header, Map<String, Object> headers) {
         String text = id instanceof byte[] ? null : fitting(Ids.text(id));
         if (id != null && text == null) {
@@ -324,12 +328,12 @@ public final class Amqp10Header extends MessageHeader {
         return text;
     }
 
-    /** What fits into a short string; null for anything longer. */
+    /** Returns the text if it fits into a short string, otherwise null. */
     private static @Nullable String fitting(@Nullable String text) {
         return text != null && ShortString.fits(text) ? text : null;
     }
 
-    /** Answers go to queues by their names in other protocols. */
+    /** Converts a reply-to address to the plain queue name that other protocols use. */
     private static @Nullable String queueOf(@Nullable String address) {
         if (address == null || !address.startsWith(PropertiesSection.QUEUES)) {
             return fitting(address);
@@ -393,10 +397,10 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * The same with other annotations.
+     * Returns a copy with annotations added or replaced.
      *
-     * @param map of these, as it is encoded
-     * @param names of these
+     * @param map the new annotations as an encoded map
+     * @param names the keys of that map
      */
     public Amqp10Header with(ByteBuf map, Set<String> names) {
         MapSection annotations = new MapSection();
@@ -404,7 +408,7 @@ public final class Amqp10Header extends MessageHeader {
         return with(annotations, names, encoded()[0]);
     }
 
-    /** @param annotations new ones, which take the place of those that are replaced */
+    /** @param annotations the annotations to add, in place of those named in {@code replaced} */
     private Amqp10Header with(MapSection annotations, Set<String> replaced, int flags) {
         Sections sections = new Sections(encoded(), FIXED);
         if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {
@@ -433,9 +437,10 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * Writes what a client is sent before the body.
+     * Writes the sections that precede the body in a delivery.
      *
-     * @param deliveryCount failed deliveries from this queue; without any, a dead letter has those from before its death
+     * @param deliveryCount the failed deliveries from this queue; if 0, a dead letter reports those from before it was
+     *     dead-lettered
      * @param more the broker's own annotations
      */
     void write(boolean firstAcquirer, int deliveryCount, MapSection more, ByteBuf out) {

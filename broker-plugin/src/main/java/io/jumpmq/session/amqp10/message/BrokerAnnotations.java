@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The message annotations that the broker writes: those for consumers, and those that only a stored message has. */
 public final class BrokerAnnotations {
-    /** Where a message was published to. */
+    /** The exchange and routing key with which a message was published. */
     static final String EXCHANGE = "x-exchange";
 
     static final String ROUTING_KEY = "x-routing-key";
@@ -31,7 +31,7 @@ public final class BrokerAnnotations {
     /** Stored only: how many deliveries of a dead letter had failed in the quorum queue where it died. */
     public static final String FAILURES_BEFORE_DEATH = DeadLetter.FAILED_DELIVERIES;
 
-    /** No stored value of these reaches a consumer. */
+    /** The annotations whose stored values are never passed on to a consumer. */
     static final Set<String> NAMES = Set.of(
             EXCHANGE,
             ROUTING_KEY,
@@ -47,9 +47,9 @@ public final class BrokerAnnotations {
     private BrokerAnnotations() {}
 
     /**
-     * The section message-annotations with {@link #DURABLE_OMITTED} added. The array may be shared.
+     * Encodes the message-annotations section with {@link #DURABLE_OMITTED} added. The array may be shared.
      *
-     * @param map the publisher's annotations; null: it sent none
+     * @param map the publisher's annotations; null if it sent none
      */
     static byte[] durableOmitted(@Nullable ByteBuf map) {
         if (map == null) {

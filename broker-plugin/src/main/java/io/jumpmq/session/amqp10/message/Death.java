@@ -13,14 +13,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A death of a message, which AMQP 0-9-1 has in the header x-death and 1.0 in the annotation x-opt-deaths, the latest first.
+ * One entry of a message's dead-letter history. AMQP 0-9-1 keeps the history in the header x-death, and AMQP 1.0 in the
+ * annotation x-opt-deaths, latest entry first.
  *
  * @param reason as {@link io.jumpmq.broker.queue.stored.DeathReason} spells it
- * @param count how often it died in this queue for this reason
- * @param firstMillis when it did so first, since 1970
- * @param lastMillis when it did so last; the header does not tell
- * @param exchange what it had been published to
- * @param expiration its time to live, in milliseconds as decimal text; null: it had none
+ * @param count how often the message was dead-lettered from this queue for this reason
+ * @param firstMillis the first time, in milliseconds since 1970
+ * @param lastMillis the latest time, which x-death does not record
+ * @param exchange the exchange to which the message had been published
+ * @param expiration the message's time to live in milliseconds, as decimal text; null if it had none
  */
 record Death(
         String queue,
@@ -31,7 +32,10 @@ record Death(
         String exchange,
         List<String> routingKeys,
         @Nullable String expiration) {
-    /** Of the header's value, or the annotation's as a table has it; without what a publisher may have put among them. */
+    /**
+     * Reads the history from the header, or from the annotation converted to field tables. Malformed entries, which a
+     * publisher may have added, are skipped.
+     */
     static List<Death> read(@Nullable Object value) {
         List<Death> deaths = new ArrayList<>();
         if (value instanceof List<?> list) {
@@ -74,7 +78,7 @@ record Death(
                 expiration == null ? null : expiration.toString());
     }
 
-    /** The same, with the time that a former record of it tells. */
+    /** Returns a copy with the latest time of the earlier entry for the same queue and reason, if there is one. */
     Death lastAsIn(List<Death> former) {
         for (Death death : former) {
             if (death.queue.equals(queue) && death.reason.equals(reason)) {
@@ -88,7 +92,7 @@ record Death(
         return new Death(queue, reason, count, firstMillis, millis, exchange, routingKeys, expiration);
     }
 
-    /** As it is in the header. */
+    /** Converts this entry to its form in the x-death header. */
     FieldTable table() {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("count", count);
@@ -103,7 +107,7 @@ record Death(
         return FieldTable.of(fields);
     }
 
-    /** Writes some as they are in the annotation: an array of maps. */
+    /** Writes entries as the value of x-opt-deaths: an array of maps. */
     static void write(List<Death> deaths, ByteBuf out) {
         int array = ValueWriter.begin(out, TypeCode.ARRAY32);
         out.writeByte(TypeCode.MAP32);

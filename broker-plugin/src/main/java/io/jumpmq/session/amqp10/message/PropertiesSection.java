@@ -13,11 +13,11 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The section "properties" (part 3, section 3.2.4); null where it says nothing.
+ * The properties section of a message (part 3, section 3.2.4). Absent fields are null.
  *
- * @param messageId as {@code Values.id} has it, as is the correlation id
- * @param to where its publisher wants it to go
- * @param subject the routing key, where the address has none
+ * @param messageId the id as {@code Values.id} returns it; the correlation id has the same form
+ * @param to the address to which the message is published
+ * @param subject the routing key, if the address has none
  * @param creationTime in milliseconds since 1970
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -32,10 +32,10 @@ public record PropertiesSection(
         @Nullable String contentEncoding,
         @Nullable Long creationTime,
         @Nullable String groupId) {
-    /** Where other protocols name a queue alone. */
+    /** The address prefix for a reply-to, which other protocols give as a plain queue name. */
     static final String QUEUES = "/queues/";
 
-    /** How many there are up to the group. */
+    /** The number of fields up to and including group-id. */
     private static final int FIELDS = 11;
 
     public static final PropertiesSection NONE =
@@ -52,10 +52,10 @@ public record PropertiesSection(
         Object correlationId = fields.id();
         String contentType = fields.text();
         String contentEncoding = fields.text();
-        fields.timestamp(); // When it expires: nobody has ever heeded that.
+        fields.timestamp(); // absolute-expiry-time is ignored.
         Long creationTime = fields.timestamp();
         String groupId = fields.text();
-        fields.unsigned(Long.MAX_VALUE); // Its number in the group, and the group of an answer.
+        fields.unsigned(Long.MAX_VALUE); // group-sequence and reply-to-group-id are ignored.
         fields.text();
         fields.end();
         return new PropertiesSection(
@@ -71,7 +71,7 @@ public record PropertiesSection(
                 groupId);
     }
 
-    /** Writes the section for a message of another protocol, unless it has nothing to say there. */
+    /** Writes the section for a message from another protocol, unless all its fields would be null. */
     static void write(MessageProperties properties, ByteBuf out) {
         String replyTo = properties.replyTo();
         String userId = properties.userId();
@@ -92,7 +92,7 @@ public record PropertiesSection(
         ValueWriter.string(out, properties.appId());
         ValueWriter.end(out, list, FIELDS);
         if (out.writerIndex() - list == FIELDS) {
-            out.writerIndex(start); // Nothing but nulls.
+            out.writerIndex(start); // All fields are null, so the section is omitted.
         }
     }
 }

@@ -8,7 +8,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.List;
 
-/** Goes through the sections of a message (part 3, section 3.2), each a described value. It begins at the first one. */
+/**
+ * A cursor over the sections of a message (part 3, section 3.2), each of which is a described value. It starts at the
+ * first section.
+ */
 public final class Sections {
     static final int HEADER = 0x70;
     static final int DELIVERY_ANNOTATIONS = 0x71;
@@ -20,10 +23,10 @@ public final class Sections {
     public static final int VALUE = 0x77;
     static final int FOOTER = 0x78;
 
-    /** After the last one. */
+    /** The section code after the last section. */
     private static final int END = -1;
 
-    /** The longer way to name them, from {@link #HEADER} on. */
+    /** The symbolic descriptors of the sections, in order from {@link #HEADER}. */
     private static final List<String> SYMBOLS = List.of(
             "amqp:header:list",
             "amqp:delivery-annotations:map",
@@ -39,18 +42,18 @@ public final class Sections {
     private int section;
     private int start;
 
-    /** All sections of these bytes, from one on. */
+    /** Reads the sections that begin at an offset in these bytes. */
     public Sections(byte[] bytes, int from) {
         this(Unpooled.wrappedBuffer(bytes).readerIndex(from));
     }
 
-    /** All that a buffer has, which is read. */
+    /** Reads the sections in a buffer, and advances its reader index. */
     Sections(ByteBuf in) {
         this.in = in;
         next();
     }
 
-    /** Goes on behind the value of the section, which has been read. */
+    /** Moves to the next section. The current section's value must have been read. */
     public void next() {
         start = in.readerIndex();
         section = in.isReadable() ? read() : END;
@@ -77,7 +80,7 @@ public final class Sections {
         return number == null ? END : number;
     }
 
-    /** Which one this is; none of them at the end. */
+    /** The code of the current section, or {@code END} after the last one. */
     int section() {
         return section;
     }
@@ -90,23 +93,23 @@ public final class Sections {
         return section == END;
     }
 
-    /** Where this section begins. */
+    /** The index at which the current section begins. */
     int start() {
         return start;
     }
 
-    /** The section's value comes next. */
+    /** The buffer, positioned at the current section's value. */
     public ByteBuf in() {
         return in;
     }
 
-    /** Goes on behind this section, whatever it holds. */
+    /** Skips the current section without validating its value. */
     public void skip() {
         Values.skip(in);
         next();
     }
 
-    /** Goes on to the end by way of a body and perhaps a footer, beyond which nothing may come. Returns which kind of body it is. */
+    /** Skips the body and an optional footer, and checks that nothing follows. Returns the body's section type. */
     int body() {
         int body = section;
         switch (body) {
@@ -128,7 +131,7 @@ public final class Sections {
         return body;
     }
 
-    /** Passes over data that are bytes, or a sequence that is a list. */
+    /** Skips a data section, which must hold a binary, or a sequence section, which must hold a list. */
     private void requireBody() {
         int type = Values.type(in);
         if (section == DATA ? !Values.isBinary(type) : !Values.isList(type)) {
@@ -138,7 +141,7 @@ public final class Sections {
         next();
     }
 
-    /** Goes on behind this section, which has to be a map that is well formed throughout. */
+    /** Skips the current section, which must be a map that is well formed at every level. */
     void checkMap() {
         int value = in.readerIndex();
         if (!Values.isMap(Values.type(in))) {

@@ -13,14 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link FieldTable} of maps, each value with the type that is nearest to its own: integers keep their width, symbols
- * and binaries become strings, arrays lists. What a table cannot hold is left out.
+ * Converts AMQP 1.0 maps to a {@link FieldTable}. Each value gets the nearest field type: integers keep their width,
+ * symbols and binaries become strings, and arrays become lists. Values that a table cannot hold are omitted.
  */
 public final class FieldTableWriter {
     private static final long MILLIS = 1000;
     private static final int MAX_SCALE = 255;
 
-    /** What an entry is called in the table; null leaves it out. */
+    /** Maps a key to its name in the table, or to null to omit the entry. */
     public interface Naming {
         @Nullable String nameOf(String key);
     }
@@ -28,7 +28,7 @@ public final class FieldTableWriter {
     private final ByteBuf out = Unpooled.buffer().writeInt(0);
     private final Set<String> names = new HashSet<>();
 
-    /** Adds the entries of the map that comes next, but for names that are there already. */
+    /** Adds the entries of the next map in the buffer, except those whose names are already in the table. */
     public void add(ByteBuf in, Naming naming) {
         for (int left = Values.count(in, Values.type(in)); left > 0; left -= 2) {
             String name = key(in);
@@ -46,7 +46,7 @@ public final class FieldTableWriter {
         return FieldTable.read(out);
     }
 
-    /** A key that can be a table's; null for any other. */
+    /** Reads a key. Returns null unless it is text that fits into a short string. */
     private static @Nullable String key(ByteBuf in) {
         int type = Values.type(in);
         if (Values.isText(type)) {
@@ -65,7 +65,7 @@ public final class FieldTableWriter {
         }
     }
 
-    /** Passes over a value, and writes it if a table can hold it. */
+    /** Reads a value, and writes it if a table can hold it. Returns whether it was written. */
     private static boolean value(ByteBuf in, int type, ByteBuf out) {
         switch (type) {
             case TypeCode.NULL -> out.writeByte('V');
@@ -136,7 +136,7 @@ public final class FieldTableWriter {
         return true;
     }
 
-    /** Numbers that a table's decimal holds: 32 bits, with up to 255 places. */
+    /** Writes a decimal if it fits a field table's: a 32-bit value with up to 255 decimal places. */
     private static boolean decimal(long bits, ByteBuf out) {
         BigDecimal number = Decimal64.toNumber(bits);
         if (number == null || number.scale() < 0 || number.scale() > MAX_SCALE || !fitsInt(number.unscaledValue())) {

@@ -6,13 +6,18 @@ import io.netty.buffer.ByteBuf;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What messages are told apart by ({@link Values#id}) in protocols that know text alone. */
+/**
+ * Converts message ids and correlation ids ({@link Values#id}) to and from text, for protocols whose ids are strings.
+ */
 public final class Ids {
     private static final String URN = "urn:uuid:";
 
     private Ids() {}
 
-    /** As text: a UUID as a URN, a number in decimal; bytes as one character each. */
+    /**
+     * Converts an id to text: a UUID becomes a URN, a number becomes decimal, and each byte of a binary becomes one
+     * character.
+     */
     public static @Nullable String text(@Nullable Object id) {
         if (id instanceof UUID uuid) {
             return URN + uuid;
@@ -22,7 +27,7 @@ public final class Ids {
         return id instanceof byte[] bytes ? new String(bytes, ISO_8859_1) : (String) id;
     }
 
-    /** Writes one with its own type. */
+    /** Writes an id with its original AMQP 1.0 type. */
     public static void write(ByteBuf out, @Nullable Object id) {
         if (id instanceof UUID uuid) {
             out.writeByte(TypeCode.UUID);
@@ -36,7 +41,7 @@ public final class Ids {
         }
     }
 
-    /** Writes text as what it was made of, if that was a UUID; any other stays text. */
+    /** Writes a text id as a UUID if it is a UUID's URN, and otherwise as a string. */
     public static void writeText(ByteBuf out, @Nullable String text) {
         UUID uuid = text == null ? null : uuid(text);
         write(out, uuid == null ? text : uuid);
@@ -48,7 +53,7 @@ public final class Ids {
         }
         try {
             UUID uuid = UUID.fromString(text.substring(URN.length()));
-            return text.equals(URN + uuid) ? uuid : null; // Only what comes back as it was.
+            return text.equals(URN + uuid) ? uuid : null; // Only if it converts back to the same text.
         } catch (IllegalArgumentException e) {
             return null;
         }

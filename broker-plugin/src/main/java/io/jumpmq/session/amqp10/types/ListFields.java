@@ -3,13 +3,13 @@ package io.jumpmq.session.amqp10.types;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the fields of a composite (part 1, section 1.4) in their order; those that are left out at its end are null. */
+/** Reads the fields of a composite type (part 1, section 1.4) in order. Omitted trailing fields are read as null. */
 public final class ListFields {
     private final ByteBuf in;
     private final int end;
     private int left;
 
-    /** Of the list that comes next. */
+    /** Starts to read the next list in the buffer. */
     public ListFields(ByteBuf in) {
         this.in = in;
         int type = Values.type(in);
@@ -40,7 +40,7 @@ public final class ListFields {
         return Values.truth(in, type());
     }
 
-    /** A number from 0 to a maximum. */
+    /** Reads an unsigned number that must not exceed {@code max}. */
     public @Nullable Long unsigned(long max) {
         Long number = Values.unsigned(in, type());
         if (number != null && (number < 0 || number > max)) {
@@ -57,7 +57,7 @@ public final class ListFields {
         return Values.id(in, type());
     }
 
-    /** No more fields are known. */
+    /** Checks that the list has no further fields. */
     public void end() {
         if (left > 0 || in.readerIndex() != end) {
             throw Values.malformed("too many fields in a section");

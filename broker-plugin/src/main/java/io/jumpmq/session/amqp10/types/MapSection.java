@@ -5,26 +5,29 @@ import io.netty.buffer.Unpooled;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A map, such as some sections of a message are, while it is written. Each entry is begun with its key; the caller writes the value. */
+/**
+ * Builds an encoded map, such as a message's annotations or application properties. A method writes each entry's key,
+ * and the caller then writes the value.
+ */
 public final class MapSection {
     private final ByteBuf entries = Unpooled.buffer();
     private int items;
 
-    /** Begins an entry of annotations. */
+    /** Begins an entry with a symbol key, as annotations have. */
     public ByteBuf symbol(String key) {
         items += 2;
         ValueWriter.symbol(entries, key);
         return entries;
     }
 
-    /** Begins an entry of application properties. */
+    /** Begins an entry with a string key, as application properties have. */
     public ByteBuf string(String key) {
         items += 2;
         ValueWriter.string(entries, key);
         return entries;
     }
 
-    /** Takes over the entries of a map that comes next, as they are, but for those with one of these keys. */
+    /** Copies the entries of the next map in the buffer unchanged, except those with one of these keys. */
     public void copy(ByteBuf in, Set<String> without) {
         for (int left = Values.count(in, Values.type(in)); left > 0; left -= 2) {
             int start = in.readerIndex();
@@ -37,7 +40,7 @@ public final class MapSection {
         }
     }
 
-    /** Reads the map that comes next up to the value of a key. Returns whether the key is there. */
+    /** Advances through the next map in the buffer to the value of a key. Returns whether the key was found. */
     public static boolean seek(ByteBuf in, String key) {
         for (int left = Values.count(in, Values.type(in)); left > 0; left -= 2) {
             if (key.equals(key(in))) {
@@ -58,7 +61,7 @@ public final class MapSection {
         return null;
     }
 
-    /** Writes the section, if there is anything in it. */
+    /** Writes the map as a message section, unless it is empty. */
     public void write(int section, ByteBuf out) {
         if (items > 0) {
             ValueWriter.section(out, section);
@@ -66,7 +69,7 @@ public final class MapSection {
         }
     }
 
-    /** Writes the map alone. */
+    /** Writes the map without a section descriptor. */
     public void write(ByteBuf out) {
         int map = ValueWriter.begin(out, TypeCode.MAP32);
         out.writeBytes(entries);

@@ -7,16 +7,16 @@ import io.netty.buffer.Unpooled;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 
-/** Writes the values of a {@link FieldTable} as AMQP 1.0 has them: the way back of {@link FieldTableWriter}. */
+/** Encodes the values of a {@link FieldTable} as AMQP 1.0 values; the inverse of {@link FieldTableWriter}. */
 public final class MapWriter {
     private static final long MILLIS = 1000;
 
-    /** Whether longer strings are text is not worth a look at each byte. */
+    /** Longer strings are written as binaries, because validating their UTF-8 would cost too much. */
     private static final int MAX_TEXT = 4096;
 
     private MapWriter() {}
 
-    /** Is told each entry of a table; the value, with its type, comes next and has to be read. */
+    /** Receives each entry of a table. It must consume the value, including its type byte, from the buffer. */
     public interface EntryReader {
         void entry(String name, ByteBuf value);
     }
@@ -30,25 +30,25 @@ public final class MapWriter {
         }
     }
 
-    /** Writes a table as a map whose keys are strings; those of tables within it are symbols. */
+    /** Writes a table as a map with string keys. Nested tables get symbol keys. */
     public static void map(FieldTable table, ByteBuf out) {
         MapSection map = new MapSection();
         forEach(table, (name, value) -> value(value, map.string(name)));
         map.write(out);
     }
 
-    /** Whether what comes next is a list or a map, which application properties must not hold. */
+    /** Whether the next value is a list or a map, which application properties must not hold. */
     public static boolean isCollection(ByteBuf in) {
         byte type = in.getByte(in.readerIndex());
         return type == 'A' || type == 'F';
     }
 
-    /** Passes over a value. */
+    /** Skips the next field value. */
     public static void skip(ByteBuf in) {
         value(in, Unpooled.buffer());
     }
 
-    /** Writes the table's value that comes next. */
+    /** Converts the next field value in the buffer. */
     public static void value(ByteBuf in, ByteBuf out) {
         byte type = in.readByte();
         switch (type) {
@@ -103,7 +103,7 @@ public final class MapWriter {
         }
     }
 
-    /** Seconds as milliseconds; those that are too far away stay as far as can be. */
+    /** Converts seconds to milliseconds, and clamps values that would overflow. */
     public static long millis(long seconds) {
         long limit = Long.MAX_VALUE / MILLIS;
         return Math.max(-limit, Math.min(limit, seconds)) * MILLIS;

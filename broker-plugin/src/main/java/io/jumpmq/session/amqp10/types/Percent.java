@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 
-/** Names within addresses and paths: every byte but letters, digits and {@code -._~} is a percent sign and two digits (RFC 3986). */
+/**
+ * Percent-encoding (RFC 3986) of names in addresses and paths. Every byte except letters, digits and {@code -._~} is
+ * encoded.
+ */
 public final class Percent {
     private Percent() {}
 
@@ -17,9 +20,9 @@ public final class Percent {
     }
 
     /**
-     * Decodes a name; a plus sign is one.
+     * Decodes a name. A plus sign is not decoded as a space.
      *
-     * @throws IllegalArgumentException when a percent sign is not followed by two digits
+     * @throws IllegalArgumentException if a percent sign is not followed by two hexadecimal digits
      */
     public static String decode(String encoded) {
         return URLDecoder.decode(encoded.replace("+", "%2B"), UTF_8);

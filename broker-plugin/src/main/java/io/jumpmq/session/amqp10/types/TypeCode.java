@@ -1,6 +1,9 @@
 package io.jumpmq.session.amqp10.types;
 
-/** The octets that values begin with (part 1, section 1.6). Their upper half tells how many bytes follow. */
+/**
+ * The format codes with which encoded values begin (part 1, section 1.6). The upper four bits determine the value's
+ * width.
+ */
 public final class TypeCode {
     public static final int DESCRIBED = 0x00;
     public static final int NULL = 0x40;

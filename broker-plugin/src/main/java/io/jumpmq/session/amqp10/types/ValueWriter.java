@@ -8,13 +8,13 @@ import io.netty.buffer.Unpooled;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes values with their types, and sections. A null of Java is a null. */
+/** Writes AMQP 1.0 values with their format codes, and section descriptors. A Java null is written as an AMQP null. */
 public final class ValueWriter {
     private static final int MAX_SHORT = 255;
 
     private ValueWriter() {}
 
-    /** What a section begins with; its value follows. */
+    /** Writes a section's descriptor. The caller writes its value next. */
     public static void section(ByteBuf out, int section) {
         out.writeByte(TypeCode.DESCRIBED).writeByte(TypeCode.SMALL_ULONG).writeByte(section);
     }
@@ -22,18 +22,21 @@ public final class ValueWriter {
     /**
      * Begins a list, a map or an array.
      *
-     * @return for {@link #end}
+     * @return the position to pass to {@link #end}
      */
     public static int begin(ByteBuf out, int type) {
         return beginItem(out.writeByte(type));
     }
 
-    /** The same within an array, whose items share their type. */
+    /** Begins a collection that is an item of an array, and so has no format code of its own. */
     public static int beginItem(ByteBuf out) {
         return out.writeLong(0).writerIndex();
     }
 
-    /** Ends what {@link #begin} began; of a map, keys and values are items. */
+    /**
+     * Fills in the size and count of a collection that {@link #begin} began. In a map, each key and each value is one
+     * item.
+     */
     public static void end(ByteBuf out, int begun, int items) {
         out.setInt(begun - Long.BYTES, Integer.BYTES + out.writerIndex() - begun);
         out.setInt(begun - Integer.BYTES, items);
@@ -47,7 +50,7 @@ public final class ValueWriter {
         }
     }
 
-    /** An array. */
+    /** Writes an array of strings. */
     public static void strings(ByteBuf out, List<String> texts) {
         int array = begin(out, TypeCode.ARRAY32);
         out.writeByte(TypeCode.STRING32);
@@ -58,13 +61,15 @@ public final class ValueWriter {
         end(out, array, texts.size());
     }
 
-    /** A string; or a binary, if the bytes are no UTF-8. */
+    /** Writes a string, or a binary if the bytes are not valid UTF-8. */
     public static void text(ByteBuf out, byte[] bytes) {
         boolean isText = ByteBufUtil.isText(Unpooled.wrappedBuffer(bytes), UTF_8);
         block(out, isText ? TypeCode.STRING8 : TypeCode.BINARY8, bytes);
     }
 
-    /** Symbols are ASCII; what else a client of another protocol has named something stays as it is. */
+    /**
+     * Writes a symbol. Symbols should be ASCII, but other characters in a name from another protocol are kept as UTF-8.
+     */
     public static void symbol(ByteBuf out, @Nullable String text) {
         if (text == null) {
             out.writeByte(TypeCode.NULL);
@@ -81,7 +86,9 @@ public final class ValueWriter {
         }
     }
 
-    /** The type is that of up to 255 bytes; longer ones have another. */
+    /**
+     * Writes a variable-width value. {@code type} is the 8-bit format code; above 255 bytes, the 32-bit one is used.
+     */
     private static void block(ByteBuf out, int type, byte[] bytes) {
         if (bytes.length <= MAX_SHORT) {
             out.writeByte(type).writeByte(bytes.length);
@@ -99,12 +106,12 @@ public final class ValueWriter {
         out.writeByte(TypeCode.ULONG).writeLong(number);
     }
 
-    /** Up to 32 bits. */
+    /** Writes an unsigned number of up to 32 bits. */
     public static void uint(ByteBuf out, long number) {
         out.writeByte(TypeCode.UINT).writeInt((int) number);
     }
 
-    /** In milliseconds since 1970. */
+    /** Writes a timestamp in milliseconds since 1970. */
     public static void timestamp(ByteBuf out, @Nullable Long millis) {
         if (millis == null) {
             out.writeByte(TypeCode.NULL);

@@ -10,22 +10,25 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads encoded values (part 1, section 1.6) one after the other. Each method is told the {@link TypeCode} that it has to do with,
- * for the items of an array share one. What is malformed is a SYNTAX_ERROR; bytes that end too early may be an
- * IndexOutOfBoundsException, too.
+ * Reads encoded values (part 1, section 1.6) in sequence. Each method takes the value's {@link TypeCode} as an
+ * argument, because the items of an array share one. Malformed input causes a SYNTAX_ERROR; truncated input may also
+ * cause an IndexOutOfBoundsException.
  */
 public final class Values {
-    /** Deeper nesting is no data but an attack on the stack. Less than a table takes, for these become tables. */
+    /**
+     * The nesting limit, which protects the stack. It is below that of field tables, because these values are converted
+     * to tables.
+     */
     public static final int MAX_DEPTH = 30;
 
     private Values() {}
 
-    /** What values are refused with. */
+    /** The error for a malformed value. */
     public static AmqpException malformed(String what) {
         return new AmqpException(ReplyCode.SYNTAX_ERROR, what);
     }
 
-    /** The next value's type; a description before it is passed over. */
+    /** Reads the next value's format code, and skips any descriptors before it. */
     public static int type(ByteBuf in) {
         int type = in.readUnsignedByte();
         while (type == TypeCode.DESCRIBED) {
@@ -36,7 +39,7 @@ public final class Values {
         return type;
     }
 
-    /** How many bytes follow a type, all of which are there. */
+    /** The number of bytes after the format code. Throws if the buffer does not contain them all. */
     public static int width(ByteBuf in, int type) {
         long width = switch (type >>> 4) {
             case 0x4 -> 0;
@@ -61,9 +64,9 @@ public final class Values {
     }
 
     /**
-     * Passes over a value, and refuses it when anything in it is malformed: whoever reads it later need not be careful.
+     * Skips a value, and throws if any part of it is malformed, so that later readers need no checks.
      *
-     * @param depth how deep it may be nested
+     * @param depth the remaining levels of nesting allowed
      */
     public static void check(ByteBuf in, int depth) {
         check(in, type(in), depth);
@@ -138,7 +141,7 @@ public final class Values {
         }
     }
 
-    /** The length of a string, a symbol or a binary, the bytes of which follow. */
+    /** Reads the length of a string, symbol or binary, and leaves the buffer at its bytes. */
     public static int length(ByteBuf in, int type) {
         int width = width(in, type);
         int prefix = type >>> 4 == 0xa ? 1 : Integer.BYTES;
@@ -146,7 +149,10 @@ public final class Values {
         return width - prefix;
     }
 
-    /** How many items a list, a map (keys and values) or an array has, which follow; an array's after their type. */
+    /**
+     * Reads the item count of a list, map or array. A map counts keys and values. An array's item type comes next,
+     * before its items.
+     */
     static int count(ByteBuf in, int type) {
         if (type == TypeCode.LIST0) {
             return 0;
@@ -155,7 +161,7 @@ public final class Values {
         boolean small = type >>> 4 == 0xc || type >>> 4 == 0xe;
         in.skipBytes(small ? 1 : Integer.BYTES);
         long count = small ? in.readUnsignedByte() : in.readUnsignedInt();
-        // Items of an array may take no bytes at all: without a bound, ten bytes would be four billion items.
+        // Array items can be zero bytes wide, so without this bound ten bytes could declare four billion items.
         if (count > width) {
             throw malformed("a collection of " + count + " items cannot fit in " + width + " bytes");
         }
@@ -177,7 +183,7 @@ public final class Values {
         return type == TypeCode.ARRAY8 || type == TypeCode.ARRAY32;
     }
 
-    /** Whether it is a string or a symbol. */
+    /** Whether the format code is that of a string or a symbol. */
     public static boolean isText(int type) {
         return switch (type) {
             case TypeCode.STRING8, TypeCode.STRING32, TypeCode.SYMBOL8, TypeCode.SYMBOL32 -> true;
@@ -189,7 +195,7 @@ public final class Values {
         return type == TypeCode.BINARY8 || type == TypeCode.BINARY32;
     }
 
-    // Values as Java has them; null is null.
+    // Conversions to Java values. An AMQP null becomes null.
 
     /** A string or a symbol. */
     static @Nullable String text(ByteBuf in, int type) {
@@ -245,7 +251,7 @@ public final class Values {
         return in.readLong();
     }
 
-    /** What messages are told apart by: a String, a byte[], a UUID or a Long, which is unsigned. */
+    /** Reads a message id or correlation id: a String, a byte[], a UUID or an unsigned Long. */
     static @Nullable Object id(ByteBuf in, int type) {
         if (type == TypeCode.UUID) {
             return new UUID(in.readLong(), in.readLong());
