@@ -9,7 +9,9 @@ import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -157,7 +159,7 @@ final class KeyedWorkStory extends Story {
 
     private void operate(ClusteredNode node, ClusteredNode other, String queue) throws IOException {
         String backlogged = slowQueue.isEmpty() || oneIn(4) ? queue : slowQueue;
-        switch (random.nextInt(22)) {
+        switch (random.nextInt(23)) {
             case 0 -> ask(node, new Command.TransferLead(VHOST, queue, other.id()));
             case 1 -> ask(node, new Command.MoveQueue(VHOST, queue, other.id()));
             case 2 -> node.broker().pageOut();
@@ -169,8 +171,21 @@ final class KeyedWorkStory extends Story {
             case 14 -> replace(node, queue);
             case 15 -> drain(node);
             case 16 -> deploy(queue);
+            case 17 -> returnLeads(node);
             default -> changeRing(node, queue);
         }
+    }
+
+    /** Does what the controllers do later than most stories last. */
+    private void returnLeads(ClusteredNode node) {
+        List<ReplicaRequest> requests = new ArrayList<>();
+        for (QueueRecord queue : node.broker().vhost().queuesInOrder()) {
+            ReplicaSet set = queue.replicas();
+            if (set != null && set.preferred() != null) {
+                requests.add(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.RETURN_LEAD, set.preferred()));
+            }
+        }
+        ask(node, new Command.ChangeReplicas(requests));
     }
 
     // Nodes.

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -243,6 +244,9 @@ class ReplicaOperatorsTest {
                 declare(1, "q" + i, 3);
             }
             assertThat(succeed("queues -s rebalance quorum")).isEqualTo("n1\t2\nn2\t2\nn3\t2\n");
+            List<String> first = Stream.of("q0", "q1", "q2", "q3", "q4", "q5")
+                    .filter(name -> queue(name).path("leader").asText().equals("n1"))
+                    .toList();
             succeed("ctl drain");
             try {
                 api.post("rebalance/queues", "").expect(204);
@@ -250,6 +254,12 @@ class ReplicaOperatorsTest {
             } finally {
                 succeed("ctl revive");
             }
+            // Any other choice would be upset when these two return by themselves.
+            await().untilAsserted(
+                            () -> assertThat(succeed("queues -s rebalance all")).isEqualTo("n1\t2\nn2\t2\nn3\t2\n"));
+            assertThat(first)
+                    .hasSize(2)
+                    .allMatch(name -> queue(name).path("leader").asText().equals("n1"));
         }
 
         @Test

@@ -112,7 +112,8 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
                 null,
                 null,
                 false,
-                List.of());
+                List.of(),
+                null);
         node.broker().catalog().apply(new Change.ReplicasChanged(queue.vhost(), name, set));
     }
 

@@ -153,7 +153,7 @@ class ClusterDirectoryTest {
         return new Change.ReplicasChanged(
                 "/",
                 name,
-                new ReplicaSet(List.of(replicas), OTHER, 1, inSync, 1, 2, 1, 0, 0, null, null, false, List.of()));
+                new ReplicaSet(List.of(replicas), OTHER, 1, inSync, 1, 2, 1, 0, 0, null, null, false, List.of(), null));
     }
 
     /** A member that follows queue "there" under the id 7, with a message of each of these ids. */

@@ -71,6 +71,9 @@ public final class ClusterRecord {
     /** Once all members know this version, queues store their gates, and the catalog records where a ring gave up order. */
     public static final int BOUNDED_WAITS = 6;
 
+    /** From this version on, a quorum queue that fails over remembers its preferred leader, and returns to it. */
+    public static final int PREFERRED_LEADERS = 6;
+
     private static final Comparator<Incarnation> IN_ORDER =
             Comparator.<Incarnation, UUID>comparing(one -> one.node().value()).thenComparing(Incarnation::number);
 

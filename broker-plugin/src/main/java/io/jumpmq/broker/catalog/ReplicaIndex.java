@@ -32,6 +32,7 @@ public final class ReplicaIndex {
         final Set<QueueRecord> outOfSync = new TreeSet<>(BY_ID);
         final Set<QueueRecord> belowTarget = new TreeSet<>(FEWEST_FIRST);
         final Set<QueueRecord> handingOver = new TreeSet<>(BY_ID);
+        final Set<QueueRecord> preferring = new TreeSet<>(BY_ID);
     }
 
     private final Map<NodeId, OnNode> nodes = new HashMap<>();
@@ -68,6 +69,9 @@ public final class ReplicaIndex {
         }
         if (set.successor() != null) {
             update(home.handingOver, queue, step);
+        }
+        if (set.preferred() != null) {
+            update(on(set.preferred()).preferring, queue, step);
         }
         if (set.replicas().size() < queue.targetReplicas()) {
             update(home.belowTarget, queue, step);
@@ -120,6 +124,11 @@ public final class ReplicaIndex {
     /** The queues that this node leads and is to hand over. */
     public Collection<QueueRecord> handingOver(NodeId node) {
         return Collections.unmodifiableSet(on(node).handingOver);
+    }
+
+    /** The queues that another node leads, and whose preferred leader is on this one. */
+    public Collection<QueueRecord> preferring(NodeId node) {
+        return Collections.unmodifiableSet(on(node).preferring);
     }
 
     /** The queues that this node leads which have fewer replicas than their target; those with the fewest come first. */

@@ -26,7 +26,9 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
         /** From the controller: the target of a move has been down for too long. */
         CANCEL_MOVE,
         /** From a candidate that {@linkplain ReplicaSet#mayElect may ask}: it has waited long enough for the others. */
-        ELECT
+        ELECT,
+        /** From the controller: this replica is the preferred leader, and its node has been available for long enough. */
+        RETURN_LEAD
     }
 
     /** A request about this version of a queue's set. */

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * difference, so a proposal that is lost or stale needs no handling of its own. While nothing is wrong, that costs the same for any
  * number of queues.
  *
- * <p>The catalog's leader reports which nodes are down. Each node reports its own drain, and grows the queues that it leads. On the
- * catalog's loop.
+ * <p>The catalog's leader reports which nodes are down. Each node reports its own drain, grows the queues that it leads, and
+ * returns those that it has taken over. On the catalog's loop.
  */
 public final class Controller {
     private static final long HEARTBEAT_MILLIS = 250;
@@ -65,12 +65,19 @@ public final class Controller {
     }
 
     /** All that the result of a reconciliation depends on. */
-    private record Inputs(long queueChanges, long availability, List<NodeId> targets, List<NodeId> gone, long period) {}
+    private record Inputs(
+            long queueChanges,
+            long availability,
+            List<NodeId> targets,
+            List<NodeId> gone,
+            List<NodeId> stable,
+            long period) {}
 
     private final Incarnation self;
     private final Loop loop;
     private final Host host;
     private final FailureDetector detector;
+    private final LeadReturns returns;
 
     /** The kinds of commands that are in flight, one of each at most. */
     private final Set<Class<?>> inFlight = new HashSet<>();
@@ -90,6 +97,7 @@ public final class Controller {
         this.loop = loop;
         this.host = host;
         this.detector = detector;
+        this.returns = new LeadReturns(self.node());
     }
 
     /** Sets whether the queues that this node leads get more replicas if they have too few. */
@@ -198,15 +206,18 @@ public final class Controller {
 
     private void reconcile(NodeAvailability availability) {
         Catalog catalog = host.catalog();
+        Predicate<NodeId> isAvailable = node -> availability.isEligible(node)
+                && availability.connects(self.node(), node)
+                && detector.spareDiskBytes(node) > 0;
         List<NodeId> targets = catalog.startedMembers().stream()
-                .filter(node -> growsQueues && availability.isEligible(node))
-                .filter(node -> availability.connects(self.node(), node) && detector.spareDiskBytes(node) > 0)
+                .filter(node -> growsQueues && isAvailable.test(node))
                 .toList();
+        List<NodeId> stable = returns.stableNodes(catalog, isAvailable, loop.nowMillis());
         List<NodeId> gone = availability.down().stream()
                 .filter(node -> detector.absentMillis(node) >= MOVE_TIMEOUT_MILLIS)
                 .toList();
         long period = loop.nowMillis() / PERIOD_MILLIS;
-        Inputs inputs = new Inputs(catalog.replicas().changes(), availability.version(), targets, gone, period);
+        Inputs inputs = new Inputs(catalog.replicas().changes(), availability.version(), targets, gone, stable, period);
         if (inputs.equals(reconciled) || inFlight.contains(Command.ChangeReplicas.class)) {
             return;
         }
@@ -214,6 +225,7 @@ public final class Controller {
         Reconciliation steps = new Reconciliation(catalog, self.node());
         List<ReplicaRequest> requests = new ArrayList<>(steps.cancelMovesTo(gone));
         requests.addAll(steps.grow(targets, detector::spareDiskBytes, queue -> warn(queue, period)));
+        stable.forEach(node -> requests.addAll(returns.requests(catalog, node, loop.nowMillis())));
         if (!requests.isEmpty()) {
             propose(new Command.ChangeReplicas(requests));
         }

@@ -41,16 +41,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The queues of a cluster. Each has a {@link FailoverQueue} as its port, which this class keeps pointed at the leader that the catalog
  * names: on this node, or behind a lane. It also serves this node's leaders to other nodes.
  */
 public final class ClusterQueues implements QueuePlacement {
-    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.replication");
-
     private final Incarnation self;
     private final List<Loop> loops;
     private final List<MessageFormat> formats;
@@ -70,7 +66,7 @@ public final class ClusterQueues implements QueuePlacement {
     private volatile String cutLink = "";
 
     /** Created in {@link #attach}, because the broker is built after its placement. */
-    private record Parts(QueueContext node, Replicas replicas, Origins origins) {}
+    private record Parts(QueueContext node, Replicas replicas, Origins origins, TakeOverLog takeOvers) {}
 
     /** @param formats the message formats that other nodes may send */
     public ClusterQueues(Incarnation self, List<Loop> loops, List<MessageFormat> formats, Links links) {
@@ -130,7 +126,10 @@ public final class ClusterQueues implements QueuePlacement {
     @Override
     public void attach(QueueContext node) {
         parts = new Parts(
-                node, new Replicas(node, formats, links), new Origins(self, loops, node.memory(), drops, limits));
+                node,
+                new Replicas(node, formats, links),
+                new Origins(self, loops, node.memory(), drops, limits),
+                new TakeOverLog(node.commands().loop()));
     }
 
     private Parts parts() {
@@ -184,11 +183,7 @@ public final class ClusterQueues implements QueuePlacement {
     /** Only the new leader's incarnation logs the change, so replaying the catalog at a start logs nothing. */
     private void logTakeOver(QueueRecord queue, NodeId previous) {
         if (queue.leaderNode().equals(self)) {
-            LOG.info(
-                    "The leader of {} changed from node '{}' to node '{}'",
-                    queue,
-                    nameOf(previous),
-                    nameOf(self.node()));
+            parts().takeOvers.add(queue, nameOf(previous), nameOf(self.node()));
         }
     }
 

@@ -79,18 +79,23 @@ final class BulkReplicaResources {
         Predicate<NodeId> mayLead = id -> health.isOnline(id) && availability.isEligible(id);
         Predicate<QueueRecord> wanted = matching(call.json());
         List<LeaderBalance.Lead<QueueRecord, NodeId>> leads = new ArrayList<>();
+        Map<QueueRecord, NodeId> plan = new LinkedHashMap<>();
         for (QueueRecord queue : select(wanted.and(queue -> !health.isDown(queue)))) {
             ReplicaSet set = ReplicaHealth.replicas(queue);
             NodeId successor = set.successor();
-            leads.add(
-                    successor != null
-                            ? new LeaderBalance.Lead<>(queue, successor, List.of())
-                            : new LeaderBalance.Lead<>(
-                                    queue,
-                                    set.leader().node(),
-                                    set.inSync().stream().filter(mayLead).toList()));
+            NodeId preferred = set.preferred();
+            List<NodeId> candidates = set.inSync().stream().filter(mayLead).toList();
+            if (successor != null) {
+                leads.add(new LeaderBalance.Lead<>(queue, successor, List.of()));
+            } else if (preferred != null && candidates.contains(preferred)) {
+                // It would return there later, and upset the balance.
+                plan.put(queue, preferred);
+                leads.add(new LeaderBalance.Lead<>(queue, preferred, candidates));
+            } else {
+                leads.add(new LeaderBalance.Lead<>(queue, set.leader().node(), candidates));
+            }
         }
-        Map<QueueRecord, NodeId> plan = LeaderBalance.plan(leads);
+        plan.putAll(LeaderBalance.plan(leads));
         return change(
                 call,
                 List.copyOf(plan.keySet()),

@@ -84,9 +84,11 @@ class FrozenBytesTest {
             boolean hasOptionalEnd = sample.fields().endsWith("defaultQueueType=quorum)")
                     || sample.fields().endsWith("elastic=true)")
                     || sample.fields().contains("Candidate(");
+            // A preferred leader follows a padding byte, so the record may end before or after that.
+            int paddedEnds = sample.fields().contains("preferred=0") ? 2 : 0;
             assertThat(readablePrefixes(sample, FrozenBytesTest::change))
                     .as(sample.fields())
-                    .hasSize(hasOptionalEnd ? 1 : 0);
+                    .hasSize(hasOptionalEnd ? 1 : paddedEnds);
         }
     }
 

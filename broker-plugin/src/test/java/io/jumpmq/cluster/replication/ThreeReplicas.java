@@ -52,7 +52,8 @@ abstract class ThreeReplicas {
                     successor,
                     null,
                     false,
-                    candidates);
+                    candidates,
+                    null);
         }
     }
 

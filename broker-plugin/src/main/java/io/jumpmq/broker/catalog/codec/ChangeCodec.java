@@ -57,6 +57,9 @@ public final class ChangeCodec {
     private static final Codec<List<Candidate>> TRAILING_CANDIDATES =
             trailing(FieldCodecs.listOf(RecordCodec.of(Candidate.class)));
 
+    /** A field after the candidates, omitted when null. It begins with a zero, which older releases read as no candidates. */
+    private static final Codec<@Nullable NodeId> TRAILING_NODE = trailingNode(RecordCodec.of(NodeId.class));
+
     private static final Codec<ReplicaSet> REPLICA_SET = RecordCodec.of(
             ReplicaSet.class,
             Map.of(
@@ -65,7 +68,9 @@ public final class ChangeCodec {
                     "leaving",
                     nullable(NodeId.class),
                     "candidates",
-                    TRAILING_CANDIDATES));
+                    TRAILING_CANDIDATES,
+                    "preferred",
+                    TRAILING_NODE));
 
     private static final TaggedCodec<Change> CHANGES = new TaggedCodec<Change>()
             .addReadOnly(1, RecordCodec.of(Change.ExchangeDeclared.class, Map.of("home", NO_HOME)))
@@ -137,7 +142,17 @@ public final class ChangeCodec {
                         list.write(out.writeBoolean(true), items);
                     }
                 },
-                in -> TRAILING_FLAG.read(in) ? list.read(in) : List.of());
+                in -> in.isReadable() && in.getBoolean(in.readerIndex()) ? list.read(in.skipBytes(1)) : List.of());
+    }
+
+    private static Codec<@Nullable NodeId> trailingNode(Codec<NodeId> id) {
+        return new Codec<@Nullable NodeId>(
+                (out, node) -> {
+                    if (node != null) {
+                        id.write(out.writeByte(0).writeBoolean(true), node);
+                    }
+                },
+                in -> in.isReadable() && TRAILING_FLAG.read(in.skipBytes(1)) ? id.read(in) : null);
     }
 
     /** The bytes of a change. */

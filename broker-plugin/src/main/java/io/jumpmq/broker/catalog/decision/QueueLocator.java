@@ -96,7 +96,8 @@ final class QueueLocator {
                 null,
                 null,
                 false,
-                List.of());
+                List.of(),
+                null);
     }
 
     private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {

@@ -50,6 +50,7 @@ final class ReplicaDraft {
     private @Nullable NodeId successor;
     private @Nullable NodeId leaving;
     private boolean isMove;
+    private @Nullable NodeId preferred;
 
     ReplicaDraft(ReplicaPlan plan, QueueRecord queue, ReplicaSet before) {
         this.plan = plan;
@@ -69,6 +70,7 @@ final class ReplicaDraft {
         this.successor = before.successor();
         this.leaving = before.leaving();
         this.isMove = before.isMove();
+        this.preferred = before.preferred();
     }
 
     static int majority(int replicas) {
@@ -99,6 +101,9 @@ final class ReplicaDraft {
                 if (inSync.contains(node) && !leads(node) && isWelcome && reachesMinimum(node)) {
                     lead(node);
                     seen = request.seen();
+                    if (preferred == null && !node.equals(successor)) {
+                        preferred = node; // The old leader's disk is slow or full, so it would only hand over again.
+                    }
                 }
             }
             case ELECT -> {
@@ -110,6 +115,11 @@ final class ReplicaDraft {
             case GROW -> {
                 if (!has(node) && replicas.size() < queue.targetReplicas() && plan.reserveCatchUp(node)) {
                     add(node);
+                }
+            }
+            case RETURN_LEAD -> {
+                if (node.equals(preferred) && successor == null && canTakeOver(node)) {
+                    successor = node;
                 }
             }
             case CANCEL_MOVE -> {
@@ -271,11 +281,12 @@ final class ReplicaDraft {
 
     void transfer(NodeId node) {
         successor = node;
+        preferred = node;
     }
 
     void move(NodeId node, NodeId replaced) {
         add(node);
-        successor = node;
+        transfer(node);
         leaving = replaced;
         isMove = true;
     }
@@ -286,6 +297,7 @@ final class ReplicaDraft {
         if (isMove && target != null && canSpare(target)) {
             drop(target);
         }
+        preferred = null;
         successor = null;
         leaving = null;
         isMove = false;
@@ -297,6 +309,7 @@ final class ReplicaDraft {
         inSync.add(node);
         minimum = 1;
         lead(node);
+        preferred = node;
         successor = null;
         leaving = null;
         isMove = false;
@@ -312,6 +325,7 @@ final class ReplicaDraft {
         }
         replaceLostLeader(); // A lost leader's last request may commit after the report of its loss.
         continueHandOver();
+        updatePreferred();
         int wanted = isQuorum ? majority(staying()) : 1;
         minimum = Math.min(wanted, Math.max(minimum, inSync.size()));
         ReplicaSet same = build(before.version());
@@ -333,6 +347,16 @@ final class ReplicaDraft {
         }
     }
 
+    /** Remembers the first leader that was replaced, until it leads again or loses its replica. */
+    private void updatePreferred() {
+        NodeId node = preferred == null ? before.leader().node() : preferred;
+        boolean isDisplaced = isQuorum
+                && !leads(node)
+                && !node.equals(leaving)
+                && replicas.stream().anyMatch(replica -> replica.node().equals(node));
+        preferred = isDisplaced && plan.knowsPreferredLeaders() ? node : null;
+    }
+
     private boolean canTakeOver(NodeId node) {
         return inSync.contains(node) && availability.isEligible(node) && reachesMinimum(node);
     }
@@ -351,7 +375,8 @@ final class ReplicaDraft {
                 successor,
                 leaving,
                 isMove,
-                candidates);
+                candidates,
+                preferred);
     }
 
     /** The follower in sync that is the best leader, of those that qualify. */

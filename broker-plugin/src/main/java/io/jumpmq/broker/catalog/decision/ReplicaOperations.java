@@ -59,7 +59,7 @@ final class ReplicaOperations {
     List<Change> transfer(QueueRecord queue, NodeId node) {
         ReplicaSet set = requireQuorumQueue(queue);
         requireReplica(queue, set, node);
-        if (set.hasLeader() && set.leader().node().equals(node) && set.successor() == null) {
+        if (set.hasLeader() && set.leader().node().equals(node) && set.successor() == null && set.preferred() == null) {
             return List.of();
         }
         requireSettled(queue, set);
@@ -79,7 +79,10 @@ final class ReplicaOperations {
         ReplicaSet existing = queue.replicas();
         ReplicaSet set = existing == null ? ReplicaSet.of(catalog.currentSite(queue), 1) : existing;
         if (set.leader().node().equals(node)) {
-            return set.isMove() ? edit(queue, set, ReplicaDraft::cancelHandOver) : List.of();
+            if (set.isMove()) {
+                return edit(queue, set, ReplicaDraft::cancelHandOver);
+            }
+            return set.preferred() == null ? List.of() : transfer(queue, node);
         } else if (node.equals(set.successor())) {
             return List.of();
         } else if (queue.isExclusive()) {

@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -107,6 +108,10 @@ final class ReplicaPlan {
 
     NodeAvailability availability() {
         return availability;
+    }
+
+    boolean knowsPreferredLeaders() {
+        return catalog.cluster().version() >= ClusterRecord.PREFERRED_LEADERS;
     }
 
     /** How many queues a node will lead. */

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param isMove whether the successor was added to replace the leaving replica
  * @param candidates the replicas that were in sync when their nodes restarted. No record becomes safe while there are any, so one that
  *     has not lost data still has every safe record
+ * @param preferred the replica that should lead instead: the leader before a failover or a drain, or the one that an operator has
+ *     chosen. Null if that replica leads
  */
 public record ReplicaSet(
         List<Replica> replicas,
@@ -39,7 +41,8 @@ public record ReplicaSet(
         @Nullable NodeId successor,
         @Nullable NodeId leaving,
         boolean isMove,
-        List<Candidate> candidates) {
+        List<Candidate> candidates,
+        @Nullable NodeId preferred) {
     /** The number of replicas of a quorum queue, unless an argument or a setting gives another. */
     public static final int DEFAULT_SIZE = 3;
 
@@ -75,7 +78,20 @@ public record ReplicaSet(
         NodeId node = site.node().node();
         List<Replica> only = List.of(new Replica(node, site.id(), 1));
         return new ReplicaSet(
-                only, site.node(), epoch, List.of(node), 1, size, 1, Long.MAX_VALUE, 0, null, null, false, List.of());
+                only,
+                site.node(),
+                epoch,
+                List.of(node),
+                1,
+                size,
+                1,
+                Long.MAX_VALUE,
+                0,
+                null,
+                null,
+                false,
+                List.of(),
+                null);
     }
 
     /** The replica on a node, or null. */

@@ -1,0 +1,108 @@
+package io.jumpmq.cluster.control;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.replica.NodeAvailability;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when this node gives the queues that it has taken over back to their preferred leaders. A node must first stay
+ * available for a while, and for twice as long each time that it fails soon after a return, so that leaders do not flap.
+ */
+final class LeadReturns {
+
+    private static final long MIN_DELAY_MILLIS = 30_000;
+    private static final long MAX_DELAY_MILLIS = 960_000;
+
+    /** A node that keeps its leads for this long starts with the shortest delay again. */
+    private static final long FORGET_MILLIS = 600_000;
+
+    /** The most hand-overs in progress from this node to one other. Each pauses its queue for as long as its batch takes. */
+    private static final int MAX_HAND_OVERS = 100;
+
+    private static final long NEVER = Long.MIN_VALUE;
+
+    /** What this node has seen of another. */
+    private static final class History {
+        @Nullable Incarnation incarnation;
+
+        long availableSinceMillis;
+        long delayMillis = MIN_DELAY_MILLIS;
+
+        /** When it was last asked to take leads, unless it has failed since. */
+        long returnedMillis = NEVER;
+
+        void interrupt(long nowMillis) {
+            availableSinceMillis = nowMillis;
+            if (returnedMillis != NEVER) {
+                boolean isRepeat = nowMillis - returnedMillis < FORGET_MILLIS;
+                delayMillis = isRepeat ? Math.min(2 * delayMillis, MAX_DELAY_MILLIS) : MIN_DELAY_MILLIS;
+                returnedMillis = NEVER;
+            }
+        }
+    }
+
+    private final NodeId self;
+    private final Map<NodeId, History> histories = new HashMap<>();
+
+    LeadReturns(NodeId self) {
+        this.self = self;
+    }
+
+    /** Notes which nodes are available now, and returns those that have been for long enough. */
+    List<NodeId> stableNodes(Catalog catalog, Predicate<NodeId> isAvailable, long nowMillis) {
+        List<NodeId> members = catalog.startedMembers();
+        histories.keySet().retainAll(members);
+        List<NodeId> stable = new ArrayList<>();
+        for (NodeId node : members) {
+            History history = histories.computeIfAbsent(node, unused -> new History());
+            Incarnation current = catalog.incarnation(node);
+            if (!isAvailable.test(node) || !Objects.equals(current, history.incarnation)) {
+                history.incarnation = current;
+                history.interrupt(nowMillis);
+            } else if (nowMillis - history.availableSinceMillis >= history.delayMillis) {
+                stable.add(node);
+            }
+        }
+        return stable;
+    }
+
+    /** The next hand-overs to one of the {@link #stableNodes}. */
+    List<ReplicaRequest> requests(Catalog catalog, NodeId node, long nowMillis) {
+        NodeAvailability availability = catalog.cluster().availability();
+        long inProgress = catalog.replicas().handingOver(self).stream()
+                .map(LeadReturns::setOf)
+                .filter(set -> node.equals(set.successor()) && !set.isMove())
+                .count();
+        List<ReplicaRequest> requests = catalog.replicas().preferring(node).stream()
+                .filter(queue -> mayReturn(setOf(queue), node, availability))
+                .limit(Math.max(0, MAX_HAND_OVERS - inProgress))
+                .map(queue -> ReplicaRequest.of(queue, setOf(queue), ReplicaRequest.Kind.RETURN_LEAD, node))
+                .toList();
+        if (!requests.isEmpty()) {
+            Objects.requireNonNull(histories.get(node)).returnedMillis = nowMillis;
+        }
+        return requests;
+    }
+
+    private boolean mayReturn(ReplicaSet set, NodeId node, NodeAvailability availability) {
+        return set.leader().node().equals(self)
+                && set.successor() == null
+                && set.inSync().contains(node)
+                && availability.reached(node, set.replicas()) >= set.minimum();
+    }
+
+    private static ReplicaSet setOf(QueueRecord queue) {
+        return Objects.requireNonNull(queue.replicas());
+    }
+}
