@@ -90,7 +90,7 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
                             + RaftRecovery.UNSAFE);
         } else if (owner != null && node != null && !owner.equals(node.node())) {
             damage.found(
-                    Segment.name(consensus.generation),
+                    Segment.name(consensus.generation()),
                     Segment.HEAD_BYTES,
                     "it is the log of node " + owner + ", but the catalog belongs to " + node.node()
                             + RaftRecovery.UNSAFE);

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -151,6 +152,11 @@ class LayersTest {
     @Test
     void thereAreNoCyclesAmongPackages() {
         slices().matching("io.jumpmq.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
+    void noFieldIsPublicAndMutable() {
+        fields().that().arePublic().should().beFinal().check(CLASSES);
     }
 
     @Test

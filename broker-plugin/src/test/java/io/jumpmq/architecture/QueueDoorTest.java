@@ -44,7 +44,13 @@ class QueueDoorTest {
     @Test
     void theseSubscribe() {
         assertThat(implementations(Subscriber.class))
-                .containsExactly("Binding", "ChannelConsumer", "ConsumingLink", "HostedConsumer", "UnfinishedMove");
+                .containsExactly(
+                        "Binding",
+                        "ChannelConsumer",
+                        "ConsumingLink",
+                        "ConsumingSource",
+                        "HostedConsumer",
+                        "UnfinishedMove");
     }
 
     @Test
@@ -52,6 +58,7 @@ class QueueDoorTest {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(
+                        "io.jumpmq.broker.leader",
                         "io.jumpmq.broker.runtime",
                         "io.jumpmq.broker.queue..",
                         "io.jumpmq.store.writer",
@@ -68,10 +75,12 @@ class QueueDoorTest {
     }
 
     @Test
-    void onlyItsOwnPackageNamesTheLocalQueue() {
+    void onlyItsOwnPackageAndTheWiringUseTheLocalQueue() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("io.jumpmq.broker.runtime")
+                .resideOutsideOfPackage("io.jumpmq.broker.leader")
+                .and()
+                .doNotHaveSimpleName("Broker")
                 .should()
                 .dependOnClassesThat()
                 .haveSimpleName("LocalQueue")

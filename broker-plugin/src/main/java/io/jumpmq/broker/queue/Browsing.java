@@ -36,7 +36,7 @@ final class Browsing {
         } else if (!entry.hasBody()) {
             hasReleased = true;
         } else {
-            page.put(entry.position(), entry.stored(entry.persistent));
+            page.put(entry.position(), entry.stored(entry.persistent()));
             if (page.size() > PAGE_MESSAGES) {
                 next = page.pollLastEntry().getKey();
             }
@@ -45,7 +45,7 @@ final class Browsing {
 
     /** Adds the messages that only the log has. */
     void finish(QueueStorage storage, Receiver<Browsed> receiver) {
-        if (storage.pagedOut.count == 0 && !hasReleased) {
+        if (storage.pagedOut.count() == 0 && !hasReleased) {
             receiver.receive(result());
         } else {
             storage.log().read(from, PAGE_MESSAGES, READ_BYTES, loaded -> {

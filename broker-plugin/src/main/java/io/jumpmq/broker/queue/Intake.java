@@ -72,7 +72,7 @@ final class Intake {
             refuse(settings, message, ticket, nowMillis);
             return false;
         }
-        counters.published++;
+        counters.countPublish();
         if (id != null) {
             window.prepare(message, nowMillis);
         }
@@ -130,7 +130,7 @@ final class Intake {
     }
 
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
-        counters.refused++;
+        counters.countRefusal();
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
             deadLetters.refused(newEntry(message, null, nowMillis)); // A stamp would say that it was taken.
         } else if (ticket == null) {

@@ -145,7 +145,7 @@ public final class KeyControl {
         QueueEntry held = firstInMemory(id, after, nextPagedOut);
         long pagedOut = held == null ? nextPagedOut : held.position();
         if (held != null && held.hasBody()) {
-            receiver.receive(new Found(Outcome.DONE, held.stored(held.persistent)));
+            receiver.receive(new Found(Outcome.DONE, held.stored(held.persistent())));
         } else if (pagedOut == Long.MAX_VALUE) {
             receiver.receive(new Found(Outcome.NO_MESSAGE, null));
         } else if (reads == KeyOperations.MAX_SEARCHED) {
@@ -238,7 +238,8 @@ public final class KeyControl {
 
     private StuckKey describe(
             long id, @Nullable KeyState state, @Nullable QueueEntry unsettled, int readyCount, long nowMillis) {
-        String holder = unsettled == null || unsettled.consumer == null ? null : KeyLookup.nameOf(unsettled.consumer);
+        String holder =
+                unsettled == null || unsettled.consumer() == null ? null : KeyLookup.nameOf(unsettled.consumer());
         int atMost = readyCount + (elastic == null ? 0 : elastic.countUnread(id));
         if (state != null) {
             boolean isReady = state.position() != KeyState.NO_MESSAGE && unacked.attemptAt(state.position()) == 0;
@@ -251,7 +252,7 @@ public final class KeyControl {
                 StuckKey.State.UNACKNOWLEDGED,
                 entry.position(),
                 overdue.ageMillis(entry, nowMillis),
-                Math.max(0, entry.acquiredCount),
+                Math.max(0, entry.acquiredCount()),
                 -1,
                 holder,
                 readyCount,

@@ -365,7 +365,7 @@ public final class MessageQueue {
 
     /** The connection has written so much of what was delivered to the consumer, in bytes of the messages' footprints. */
     public void written(QueueConsumer consumer, int bytes, long nowMillis) {
-        consumer.windowBytes += bytes;
+        consumer.written(bytes);
         deliveryMemory.recount(consumer);
         consumers.resume(consumer);
         deliveries.deliverReady(nowMillis);
@@ -373,8 +373,7 @@ public final class MessageQueue {
 
     /** See {@code QueuePort.credit}. */
     public void credit(QueueConsumer consumer, int count, boolean drain, long nowMillis) {
-        consumer.wantsCredit = false;
-        consumer.credit += count;
+        consumer.grantCredit(count);
         consumers.resume(consumer);
         if (drain) {
             consumers.drain(consumer);
@@ -384,7 +383,7 @@ public final class MessageQueue {
 
     /** From now on a consumer needs credit for each delivery, or no longer does. */
     public void requireCredit(QueueConsumer consumer, boolean required, long nowMillis) {
-        consumer.needsCredit = required;
+        consumer.requireCredit(required);
         if (!required) {
             credit(consumer, 0, false, nowMillis);
         }
@@ -392,7 +391,7 @@ public final class MessageQueue {
 
     /** See {@code QueuePort.setPrefetch}. */
     public void setPrefetch(QueueConsumer consumer, int prefetch, long nowMillis) {
-        consumer.prefetch = prefetch;
+        consumer.setPrefetch(prefetch);
         consumers.resume(consumer);
         deliveries.deliverReady(nowMillis);
     }

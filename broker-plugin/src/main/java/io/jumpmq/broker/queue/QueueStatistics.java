@@ -69,7 +69,7 @@ public final class QueueStatistics {
 
     /** How many of them are in memory. */
     int heldMessages() {
-        return (int) (messages() - storage.pagedOut.count);
+        return (int) (messages() - storage.pagedOut.count());
     }
 
     /** These messages, by position. On the queue's loop. */
@@ -85,7 +85,11 @@ public final class QueueStatistics {
 
     /** The size of their bodies. */
     long heldBytes() {
-        return ready.bytes() + unacked.bytes() + deadLetters.bytes() - storage.pagedOut.bytes - unacked.releasedBytes();
+        return ready.bytes()
+                + unacked.bytes()
+                + deadLetters.bytes()
+                - storage.pagedOut.bytes()
+                - unacked.releasedBytes();
     }
 
     /** Their whole size: bodies, headers and objects. */
@@ -135,7 +139,7 @@ public final class QueueStatistics {
     /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
     public long footprint() {
         return heldFootprint()
-                + (long) storage.pagedOut.count * pagedOutBytes
+                + (long) storage.pagedOut.count() * pagedOutBytes
                 + deadLetters.indexBytes()
                 + forwarding.indexBytes()
                 + retries.footprint()
@@ -151,12 +155,12 @@ public final class QueueStatistics {
                 ready.bytes(),
                 unacked.count(),
                 unacked.bytes(),
-                storage.pagedOut.count,
+                storage.pagedOut.count(),
                 deadLetters.count(),
                 deadLetters.bytes(),
                 heldBytes(),
-                storage.persistent.count,
-                storage.persistent.bytes,
+                storage.persistent.count(),
+                storage.persistent.bytes(),
                 ready.isStopped() || forwarding.paging.pager.isStopped(),
                 consumers.count(),
                 active == null ? null : active.tag(),

@@ -195,10 +195,10 @@ final class QueueDocuments {
     private static Map<String, Long> deduplication(QueueRecord queue, QueueCounters counters) {
         Map<String, Long> map = new LinkedHashMap<>();
         map.put("window", queue.settings().deduplication().windowMillis());
-        map.put("effective_window", counters.windowMillis);
-        map.put("ids", counters.ids);
-        map.put("evicted_ids", counters.evictedIds);
-        map.put("duplicates", counters.duplicates);
+        map.put("effective_window", counters.windowMillis());
+        map.put("ids", counters.ids());
+        map.put("evicted_ids", counters.evictedIds());
+        map.put("duplicates", counters.duplicates());
         return map;
     }
 

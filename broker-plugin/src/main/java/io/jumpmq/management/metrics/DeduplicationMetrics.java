@@ -28,13 +28,14 @@ record DeduplicationMetrics(Node node) {
     private static void add(MetricFamilies families, QueueRecord queue) {
         QueueCounters counters = queue.port().figures().counters();
         String[] labels = {"vhost", queue.vhost(), "queue", queue.name()};
-        families.counter("deduplication_duplicates", "Messages discarded as duplicates", counters.duplicates, labels);
-        families.gauge("deduplication_ids", "Message ids in the window", counters.ids, labels);
+        families.counter("deduplication_duplicates", "Messages discarded as duplicates", counters.duplicates(), labels);
+        families.gauge("deduplication_ids", "Message ids in the window", counters.ids(), labels);
         families.counter(
                 "deduplication_evicted_ids",
                 "Ids that left the window early, at its limit",
-                counters.evictedIds,
+                counters.evictedIds(),
                 labels);
-        families.gauge("deduplication_window_seconds", "The window in effect", counters.windowMillis / 1000.0, labels);
+        families.gauge(
+                "deduplication_window_seconds", "The window in effect", counters.windowMillis() / 1000.0, labels);
     }
 }

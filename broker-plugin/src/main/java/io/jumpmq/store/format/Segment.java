@@ -22,14 +22,9 @@ public final class Segment {
     public final long number;
     public final Disk.File file;
 
-    /** Size of the file. */
-    public long capacity;
-
-    /** Where the next record goes; of a sealed segment, its end. */
-    public long end = HEAD_BYTES;
-
-    /** Bytes of records of messages that are there. */
-    public long liveBytes;
+    private long capacity;
+    private long end = HEAD_BYTES;
+    private long liveBytes;
 
     /** What a restart has to know of it. */
     public final Varints summary = new Varints();
@@ -38,6 +33,41 @@ public final class Segment {
         this.number = number;
         this.file = file;
         this.capacity = file.size();
+    }
+
+    /** The size of the file. */
+    public long capacity() {
+        return capacity;
+    }
+
+    /** The offset behind the last record. */
+    public long end() {
+        return end;
+    }
+
+    /** The size of the records whose messages are still in a queue. */
+    public long liveBytes() {
+        return liveBytes;
+    }
+
+    public void appended(long bytes) {
+        end += bytes;
+    }
+
+    /** Recovery has found the end of its records. */
+    public void endsAt(long offset) {
+        end = offset;
+    }
+
+    /** Cuts off the file behind the last record. */
+    public void truncate() throws IOException {
+        file.truncate(end);
+        capacity = end;
+    }
+
+    /** A negative value subtracts. */
+    public void addLiveBytes(long bytes) {
+        liveBytes += bytes;
     }
 
     public static String name(long number) {

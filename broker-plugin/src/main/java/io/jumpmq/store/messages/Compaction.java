@@ -58,7 +58,7 @@ final class Compaction {
             return null;
         }
         long rewritten = index.tables().bytes() + index.progress().bytes();
-        if (oldest.liveBytes > 0) {
+        if (oldest.liveBytes() > 0) {
             if (carrying == null && segments.diskBytes() <= 2 * (index.liveBytes() + rewritten) + 2 * segmentBytes) {
                 return null;
             }
@@ -66,7 +66,7 @@ final class Compaction {
         } else if (segments.diskBytes() <= 2 * rewritten) {
             return null; // Tables and progress would fill as many new segments as they leave.
         }
-        if (oldest.liveBytes > 0 || !isFlushedAsEmpty(oldest)) {
+        if (oldest.liveBytes() > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
         }
         carrying = null;
@@ -78,7 +78,7 @@ final class Compaction {
     private boolean isFlushedAsEmpty(Segment oldest) throws IOException {
         if (emptied == null || emptyThrough < oldest.number) {
             for (Segment segment : segments.all()) {
-                if (segment.liveBytes > 0 || segment == writer.active()) {
+                if (segment.liveBytes() > 0 || segment == writer.active()) {
                     break;
                 }
                 emptyThrough = segment.number;
@@ -98,15 +98,15 @@ final class Compaction {
         }
         SegmentScan scan = carrying;
         if (scan == null) {
-            scan = new SegmentScan(oldest.file, oldest.number, Segment.HEAD_BYTES, oldest.end);
+            scan = new SegmentScan(oldest.file, oldest.number, Segment.HEAD_BYTES, oldest.end());
             carrying = scan;
         }
-        long begun = into.end;
-        while (writer.active() == into && into.end - begun < CARRY_BYTES && oldest.liveBytes > 0) {
+        long begun = into.end();
+        while (writer.active() == into && into.end() - begun < CARRY_BYTES && oldest.liveBytes() > 0) {
             if (!carryNext(oldest, scan)) {
                 // The disk is full: it goes on from this record when there is room. Giving back space must not take
                 // any.
-                carrying = new SegmentScan(oldest.file, oldest.number, scan.offset(), oldest.end);
+                carrying = new SegmentScan(oldest.file, oldest.number, scan.offset(), oldest.end());
                 break;
             }
         }
@@ -117,7 +117,7 @@ final class Compaction {
         long gapEnd;
         try {
             isWhole = scan.next();
-            gapEnd = isWhole || !scan.skip() ? oldest.end : scan.nextOffset();
+            gapEnd = isWhole || !scan.skip() ? oldest.end() : scan.nextOffset();
         } catch (IOException e) {
             unreadable = writer.active().number;
             return false;
@@ -173,7 +173,7 @@ final class Compaction {
         for (DamagedMessage message : index.messagesIn(segment, from, to)) {
             done &= quarantine(message.queue(), message.position());
         }
-        if (done && to >= segment.end && segment.liveBytes > 0 && from > Segment.HEAD_BYTES) {
+        if (done && to >= segment.end() && segment.liveBytes() > 0 && from > Segment.HEAD_BYTES) {
             return quarantine(segment, Segment.HEAD_BYTES, to); // Whatever it is that no record was found of.
         }
         return done;

@@ -176,7 +176,7 @@ public final class MessageIndex {
      * @return whether the position was free
      */
     boolean put(long queue, long position, Segment segment, long offset, int size, int bodyBytes) {
-        segment.liveBytes += size;
+        segment.addLiveBytes(size);
         liveBytes += size;
         return of(queue).put(position, place(segment, offset), size, bodyBytes, free);
     }
@@ -190,7 +190,7 @@ public final class MessageIndex {
     private void free(long place, int size) {
         Segment segment = segments.get(place >>> Integer.SIZE);
         if (segment != null) {
-            segment.liveBytes -= size;
+            segment.addLiveBytes(-size);
         }
         liveBytes -= size;
     }

@@ -328,7 +328,7 @@ public final class MessageSegments {
     public void writeSummary(Segment sealed) throws IOException {
         disk.replace(
                 SegmentSummary.name(sealed.number),
-                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end));
+                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end()));
     }
 
     /** Deletes a segment that {@link #compact} gave up. */

@@ -173,13 +173,13 @@ public final class SegmentRecovery {
                     "invalid start record: it says that segment " + in.getLong(at) + " ends at offset " + end);
             return;
         }
-        if (end > before.capacity) {
+        if (end > before.capacity()) {
             damage.found(
                     before.file.name(),
-                    before.capacity,
-                    "the file is truncated; data is missing from offset " + before.capacity + " to " + end);
+                    before.capacity(),
+                    "the file is truncated; data is missing from offset " + before.capacity() + " to " + end);
         }
-        before.end = end;
+        before.endsAt(end);
     }
 
     /** Where a segment ends, as the next one tells; 0 when that does not. */
@@ -217,7 +217,7 @@ public final class SegmentRecovery {
             return false;
         }
         ByteBuffer content = disk.read(name);
-        if (!SegmentSummary.isWhole(content, segment.number, segment.end)) {
+        if (!SegmentSummary.isWhole(content, segment.number, segment.end())) {
             return false;
         }
         try {
@@ -230,9 +230,9 @@ public final class SegmentRecovery {
     }
 
     private void scan(Segment segment, boolean isLast) throws IOException {
-        boolean hasEnd = !isLast && segment.end > Segment.HEAD_BYTES;
+        boolean hasEnd = !isLast && segment.end() > Segment.HEAD_BYTES;
         long size = segment.file.size();
-        long to = hasEnd ? Math.min(segment.end, size) : size;
+        long to = hasEnd ? Math.min(segment.end(), size) : size;
         long min = hasEnd ? to : flushed.endIn(segment.number);
         SegmentScan scan = new SegmentScan(segment.file, segment.number, Segment.HEAD_BYTES, to);
         Filling filling = new Filling(segment);
@@ -257,7 +257,9 @@ public final class SegmentRecovery {
                     "corrupt or missing records from offset " + from + " to "
                             + (more ? scan.nextOffset() : Math.max(min, from)) + ", in flushed data");
         } while (more);
-        segment.end = hasEnd ? segment.end : scan.offset();
+        if (!hasEnd) {
+            segment.endsAt(scan.offset());
+        }
     }
 
     /**
@@ -275,8 +277,7 @@ public final class SegmentRecovery {
         }
         if (!found.isEmpty()) {
             Segment last = found.get(found.size() - 1);
-            last.file.truncate(last.end);
-            last.capacity = last.end;
+            last.truncate();
             flushTail();
         }
         found.stream().filter(this::wasRead).forEach(log.segments()::addSealed);
@@ -288,7 +289,7 @@ public final class SegmentRecovery {
      */
     public void flushTail() throws IOException {
         Segment last = found.get(found.size() - 1);
-        long end = Math.min(last.end, last.file.size());
+        long end = Math.min(last.end(), last.file.size());
         ByteBuffer part = ByteBuffer.allocate((int) Math.max(0, Math.min(COPY_BYTES, end - tailStart)));
         for (long at = tailStart; at < end; at += part.limit()) {
             last.file.read(part.clear().limit((int) Math.min(part.capacity(), end - at)), at);

@@ -24,12 +24,12 @@ public final class SegmentTable {
     /** From now on, what changes is noted. */
     void begin(DualSlotFile openManifest) {
         manifest = openManifest;
-        segments.values().forEach(segment -> diskBytes += segment.capacity);
+        segments.values().forEach(segment -> diskBytes += segment.capacity());
     }
 
     /** A new segment, the newest from now on. */
     void add(Segment segment) throws IOException {
-        diskBytes += segment.capacity;
+        diskBytes += segment.capacity();
         segments.put(segment.number, segment);
         note();
     }
@@ -37,7 +37,7 @@ public final class SegmentTable {
     /** The oldest segment counts no more. */
     void remove(Segment oldest) throws IOException {
         segments.remove(oldest.number);
-        diskBytes -= oldest.capacity;
+        diskBytes -= oldest.capacity();
         note();
     }
 

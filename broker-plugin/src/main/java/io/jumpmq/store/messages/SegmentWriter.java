@@ -61,7 +61,9 @@ final class SegmentWriter {
         written = Segment.HEAD_BYTES;
         start = buffer.position();
         buffer.position(start + Records.ENVELOPE);
-        buffer.put(Records.START).putLong(before == null ? 0 : before.number).putLong(before == null ? 0 : before.end);
+        buffer.put(Records.START)
+                .putLong(before == null ? 0 : before.number)
+                .putLong(before == null ? 0 : before.end());
         endRecord();
     }
 
@@ -81,7 +83,7 @@ final class SegmentWriter {
 
     /** Whether a message of this size can be appended now, whatever room the disk has. */
     boolean hasRoom(int size) {
-        return active.end + size + reserved <= active.capacity || supply.isReady(fileBytes(size + reserved));
+        return active.end() + size + reserved <= active.capacity() || supply.isReady(fileBytes(size + reserved));
     }
 
     /** Whether a record that is no message can be written now. Such a one must not have the disk looked for room. */
@@ -100,7 +102,7 @@ final class SegmentWriter {
 
     /** Whether the segment has room for so much. */
     boolean fits(int size) {
-        return active.end + size <= active.capacity;
+        return active.end() + size <= active.capacity();
     }
 
     /** Size of a new file that takes so much. */
@@ -143,20 +145,20 @@ final class SegmentWriter {
      * @return its offset in the segment
      */
     long endRecord() {
-        long offset = active.end;
+        long offset = active.end();
         records.seal(buffer, start, active.number, offset);
-        active.end += buffer.position() - start;
+        active.appended(buffer.position() - start);
         return offset;
     }
 
     /** As {@link #endRecord()}, after a body that may be larger than the buffer. */
     long endRecord(byte[] body) throws IOException {
-        long offset = active.end;
+        long offset = active.end();
         int length = buffer.position() - start + body.length;
         records.sealWithBody(buffer, start, body, active.number, offset);
         put(body, body.length);
         put(PADDING, Records.padded(length) - length);
-        active.end += Records.padded(length);
+        active.appended(Records.padded(length));
         return offset;
     }
 
@@ -199,7 +201,7 @@ final class SegmentWriter {
 
     /** Its end as it is now. */
     Commit end() {
-        return new Commit(active, active.end);
+        return new Commit(active, active.end());
     }
 
     private void empty() throws IOException {

@@ -29,8 +29,7 @@ public final class RaftRecovery {
 
     /** What was found, in the engine's own encoding. */
     public static final class Found {
-        /** 0: nothing was recorded yet. */
-        public long generation;
+        long generation;
 
         /** The last payload of each kind of which only that counts, by type. */
         final TreeMap<Byte, byte[]> latest = new TreeMap<>();
@@ -44,7 +43,12 @@ public final class RaftRecovery {
         /** Those that follow the snapshot. */
         final TreeMap<Long, byte[]> entries = new TreeMap<>();
 
-        /** Whether there is nothing of a log. */
+        /** 0 if nothing was recorded yet. */
+        public long generation() {
+            return generation;
+        }
+
+        /** Whether no log exists yet. */
         public boolean isNew() {
             return generation == 0;
         }

@@ -244,13 +244,13 @@ public final class StoreInspection implements AutoCloseable {
                     walk(StoreDisks.CATALOG, name, CatalogJournal.number(name), Long.MAX_VALUE, null);
                 }
             }
-            long generation = found.consensus().generation;
+            long generation = found.consensus().generation();
             if (!found.consensus().isNew() && disks.consensus().list().contains(Segment.name(generation))) {
                 walk(StoreDisks.CONSENSUS, Segment.name(generation), generation, Long.MAX_VALUE, null);
             }
             for (Segment segment : log.segments().all()) {
                 boolean wasRead = found.messages().wasRead(segment);
-                walk(StoreDisks.MESSAGES, segment.file.name(), segment.number, segment.end, wasRead ? null : segment);
+                walk(StoreDisks.MESSAGES, segment.file.name(), segment.number, segment.end(), wasRead ? null : segment);
             }
             for (DamagedMessage message : log.index().quarantine().messages()) {
                 String what = describe(message.queue(), message.position()) + " cannot be read and is quarantined";
@@ -295,8 +295,8 @@ public final class StoreInspection implements AutoCloseable {
                     }
                     long gap = scan.offset();
                     more = scan.skip();
-                    if (summed != null && gap < summed.end) {
-                        findDamage(path, summed, gap, more ? scan.nextOffset() : summed.end);
+                    if (summed != null && gap < summed.end()) {
+                        findDamage(path, summed, gap, more ? scan.nextOffset() : summed.end());
                     }
                 }
             }

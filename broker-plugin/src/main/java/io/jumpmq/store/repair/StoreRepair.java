@@ -141,7 +141,7 @@ final class StoreRepair {
                 if (moved) {
                     moveStart(segment, start);
                 }
-                end = segment.end;
+                end = segment.end();
                 moved = false;
             }
             last = number;
@@ -166,7 +166,7 @@ final class StoreRepair {
 
     private static void salvage(Segment segment, List<byte[]> into) throws IOException {
         long size = segment.file.size();
-        long to = segment.end > Segment.HEAD_BYTES ? Math.min(segment.end, size) : size;
+        long to = segment.end() > Segment.HEAD_BYTES ? Math.min(segment.end(), size) : size;
         SegmentScan scan = new SegmentScan(segment.file, segment.number, Segment.HEAD_BYTES, to);
         do {
             while (scan.next()) {

@@ -89,7 +89,7 @@ class AssignmentHeadersTest {
         for (int used = 1; used < 1 << 20; used++) {
             next();
             test.channel.heard();
-            both.forEach(consumer -> consumer.windowBytes = 10_000);
+            both.forEach(consumer -> consumer.sent(consumer.windowBytes() - 10_000));
         }
         test.publish(Letter.of("").key("k"));
         assertThat(test.channel.taken()).isEmpty();
@@ -103,9 +103,9 @@ class AssignmentHeadersTest {
     void theHeadersCountAgainstTheWindowAndDoNotStayWithAnAnnotatedMessage() {
         QueueConsumer consumer = join(true);
         flush();
-        int window = consumer.windowBytes;
+        int window = consumer.windowBytes();
         Delivery delivery = receive();
-        assertThat(window - consumer.windowBytes).isEqualTo(delivery.message().footprint());
+        assertThat(window - consumer.windowBytes()).isEqualTo(delivery.message().footprint());
         assertThat(delivery.message().header("x-bucket")).isEqualTo(ElasticHash.bucket("k".getBytes(UTF_8), 16));
 
         test.queue.annotate(delivery, delivery.message().header().with("x-note", 1));

@@ -89,9 +89,9 @@ class DeduplicationTest {
     }
 
     private static boolean isDiscarded(QueueUnderTest queue, Letter letter) {
-        long before = queue.queue.counters().duplicates;
+        long before = queue.queue.counters().duplicates();
         queue.publish(letter);
-        return queue.queue.counters().duplicates > before;
+        return queue.queue.counters().duplicates() > before;
     }
 
     @Test
@@ -107,7 +107,7 @@ class DeduplicationTest {
         publish(1);
 
         assertThat(test.drain()).containsExactly("1");
-        assertThat(test.queue.counters().duplicates).isEqualTo(4);
+        assertThat(test.queue.counters().duplicates()).isEqualTo(4);
     }
 
     @Test
@@ -201,7 +201,7 @@ class DeduplicationTest {
             test.drain();
         }
         assertThat(journal.whole().states).hasSize(3_001);
-        assertThat(restart(journal.whole()).queue.counters().ids).isEqualTo(3_000);
+        assertThat(restart(journal.whole()).queue.counters().ids()).isEqualTo(3_000);
 
         test.queue.durable(test.queue.nextPosition() - 1);
         assertThat(journal.whole().states).hasSizeLessThan(270);
@@ -234,12 +234,12 @@ class DeduplicationTest {
             publish(id);
         }
 
-        assertThat(test.queue.counters().evictedIds).isEqualTo(500);
-        assertThat(test.queue.counters().windowMillis).isEqualTo(1_000);
+        assertThat(test.queue.counters().evictedIds()).isEqualTo(500);
+        assertThat(test.queue.counters().windowMillis()).isEqualTo(1_000);
         assertThat(isDiscarded(test, letter(500))).isTrue();
         assertThat(isDiscarded(test, letter(499))).isFalse();
         test.pass(WINDOW);
-        assertThat(test.queue.counters().windowMillis).isEqualTo(WINDOW);
+        assertThat(test.queue.counters().windowMillis()).isEqualTo(WINDOW);
     }
 
     @Test

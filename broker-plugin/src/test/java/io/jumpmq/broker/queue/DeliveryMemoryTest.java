@@ -110,7 +110,7 @@ class DeliveryMemoryTest {
         deliver(Rules.plain(), "x".repeat(QueuePort.WINDOW_BYTES));
         assertThat(test.queue.deliveryMemory().footprint()).isGreaterThan(QueuePort.WINDOW_BYTES);
 
-        test.queue.written(consumer, QueuePort.WINDOW_BYTES - consumer.windowBytes, test.now);
+        test.queue.written(consumer, QueuePort.WINDOW_BYTES - consumer.windowBytes(), test.now);
 
         assertThat(test.queue.deliveryMemory().footprint()).isLessThan(2L * Message.OVERHEAD_BYTES);
     }

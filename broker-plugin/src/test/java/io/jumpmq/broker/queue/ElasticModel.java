@@ -313,9 +313,9 @@ final class ElasticModel {
         Map<String, QueueConsumer> active = activeConsumers();
         for (QueueConsumer consumer : consumers) {
             boolean mayWait = retries.isAlone(consumer, nowMillis) || retries.hasRetrial(nowMillis);
-            boolean isFull = consumer.wantsCredit
-                    || consumer.windowBytes <= 0
-                    || (consumer.prefetch > 0 && consumer.unacknowledged >= consumer.prefetch);
+            boolean isFull = consumer.wantsCredit()
+                    || consumer.windowBytes() <= 0
+                    || (consumer.prefetch() > 0 && consumer.unacknowledged() >= consumer.prefetch());
             require(consumer.hasRoom() || isFull || mayWait, "11: held back for nothing", consumer);
         }
         for (int bucket = 0; bucket < settings.buckets(); bucket++) {

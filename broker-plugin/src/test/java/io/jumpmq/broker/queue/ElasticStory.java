@@ -641,10 +641,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private void giveCapacity() {
         if (!model.consumers.isEmpty()) {
             QueueConsumer consumer = oneOf(model.consumers);
-            if (consumer.needsCredit) {
+            if (consumer.needsCredit()) {
                 queue.credit(consumer, 1 + random.nextInt(5), percent(20), now);
             }
-            queue.written(consumer, QueuePort.WINDOW_BYTES - consumer.windowBytes, now);
+            queue.written(consumer, QueuePort.WINDOW_BYTES - consumer.windowBytes(), now);
             afterCall("capacity for " + consumer.tag());
         }
     }
@@ -714,7 +714,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                                 old.noAck(),
                                 false,
                                 old.prefetch(),
-                                old.needsCredit,
+                                old.needsCredit(),
                                 old.priority(),
                                 old.options()))));
         List<Unsettled> held = List.copyOf(model.unsettled);

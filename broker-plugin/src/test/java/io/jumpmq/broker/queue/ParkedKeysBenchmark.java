@@ -91,7 +91,7 @@ class ParkedKeysBenchmark {
 
         @Override
         public void deliver(QueueConsumer consumer, Delivery delivery) {
-            consumer.windowBytes += delivery.message().footprint();
+            consumer.written(delivery.message().footprint());
             unsettled.add(delivery);
         }
 

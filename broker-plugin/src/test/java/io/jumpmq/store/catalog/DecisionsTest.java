@@ -15,6 +15,7 @@ import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VhostLimits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
@@ -332,7 +333,8 @@ class DecisionsTest {
         }
         Set<Class<?>> all = new HashSet<>(List.of(Command.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.InVirtualHost.class.getPermittedSubclasses()));
-        all.remove(Command.InVirtualHost.class);
+        all.addAll(List.of(Command.OfShovel.class.getPermittedSubclasses()));
+        all.removeAll(List.of(Command.InVirtualHost.class, Command.OfShovel.class));
         all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates those.
         assertThat(seen).as("kinds").isEqualTo(all);
     }
@@ -668,6 +670,17 @@ class DecisionsTest {
             };
         }
 
+        private Command ofShovels() {
+            FieldTable value =
+                    FieldTable.of(Map.of("src-uri", "amqp://", "dest-uri", "amqp://", "src-queue", name("a", "b")));
+            Shovel shovel = new Shovel(vhost(), name("s", "s2"), name("u", "w"), value);
+            return switch (random.nextInt(4)) {
+                case 0 -> new Command.DeleteShovel(shovel.vhost(), shovel.name());
+                case 1 -> new Command.FinishShovel(shovel);
+                default -> new Command.SetShovel(shovel);
+            };
+        }
+
         private Command ofDrains() {
             return switch (random.nextInt(5)) {
                 case 3 ->
@@ -689,7 +702,8 @@ class DecisionsTest {
         }
 
         Command next() {
-            return switch (random.nextInt(29)) {
+            return switch (random.nextInt(30)) {
+                case 29 -> ofShovels();
                 case 28 -> ofDrains();
                 case 20 -> topicPermission();
                 case 21 -> limitsOrParameter();

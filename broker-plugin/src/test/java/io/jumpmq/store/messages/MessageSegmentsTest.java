@@ -151,7 +151,7 @@ public class MessageSegmentsTest {
                     if (sealed != null) {
                         disk.replace(
                                 SegmentSummary.name(sealed.number),
-                                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end));
+                                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end()));
                     }
                 }
                 default -> flush();
@@ -506,7 +506,7 @@ public class MessageSegmentsTest {
                 Objects.requireNonNull(withOneLeftBehind(disk).segments().nextSealed());
         disk.replace(
                 SegmentSummary.name(sealed.number),
-                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end));
+                SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end()));
 
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
 

@@ -134,7 +134,7 @@ class StoreDamageTest {
                     files.messages()
                             .replace(
                                     SegmentSummary.name(sealed.number),
-                                    SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end));
+                                    SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end()));
                 }
             }
         }

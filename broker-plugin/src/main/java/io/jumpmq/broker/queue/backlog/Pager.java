@@ -57,12 +57,12 @@ public final class Pager {
     }
 
     public int count() {
-        return pagedOut.count;
+        return pagedOut.count();
     }
 
     /** The expected footprint of a message once it is loaded. */
     public long messageBytes() {
-        return Message.OVERHEAD_BYTES + headerBytes + pagedOut.bytes / Math.max(1, pagedOut.count);
+        return Message.OVERHEAD_BYTES + headerBytes + pagedOut.bytes() / Math.max(1, pagedOut.count());
     }
 
     /** How many messages one load should read to fill so much memory; at least one. */
@@ -117,14 +117,14 @@ public final class Pager {
 
     /** Bytes are left over if the size of a skipped message was unknown. */
     private void clearIfEmpty() {
-        if (pagedOut.count == 0) {
+        if (pagedOut.count() == 0) {
             clear();
         }
     }
 
     /** Forgets all messages. A load in flight brings no {@link #pages}. */
     public void clear() {
-        total.add(-pagedOut.count, -pagedOut.bytes);
+        total.add(-pagedOut.count(), -pagedOut.bytes());
         storage.dropped(pagedOut);
         requested = NO_POSITIONS;
         isStopped = false;
@@ -158,7 +158,7 @@ public final class Pager {
      * @param outstandingBytes see {@link QueueOutput#reserve}
      */
     public boolean reserve(long messages, long outstandingBytes) {
-        long bytes = Math.min(messages, pagedOut.count) * messageBytes();
+        long bytes = Math.min(messages, pagedOut.count()) * messageBytes();
         boolean isGranted = storage.reserve(bytes, outstandingBytes);
         reservedBytes += isGranted ? bytes : 0;
         awaitsMemory |= !isGranted;

@@ -80,6 +80,6 @@ final class ParkedMessages {
     private void pageOut(QueueEntry entry) {
         residentBytes -= entry.footprint();
         pager.pageOut(entry);
-        pagedOut.put(entry.position(), new PagedOut(entry.priority(), entry.bodyBytes(), entry.persistent));
+        pagedOut.put(entry.position(), new PagedOut(entry.priority(), entry.bodyBytes(), entry.persistent()));
     }
 }

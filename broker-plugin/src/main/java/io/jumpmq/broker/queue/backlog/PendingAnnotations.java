@@ -58,7 +58,7 @@ public final class PendingAnnotations {
         if (pending != null && !loaded.messages().isEmpty()) {
             QueueEntry entry = pending.entry;
             entry.restoreBody(loaded.messages().get(0).message());
-            log.annotated(entry, entry.persistent);
+            log.annotated(entry, entry.persistent());
             entry.releaseBody();
         }
         loadNext();

@@ -79,12 +79,12 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public int count() {
-        return total.count;
+        return total.count();
     }
 
     @Override
     public long bytes() {
-        return total.bytes;
+        return total.bytes();
     }
 
     @Override
@@ -119,7 +119,7 @@ public final class PriorityBacklog implements Backlog {
 
     /** Whether a message may be before the gate. */
     public boolean hasDeliverable() {
-        return total.count > 0 && !isGated(next().headPosition());
+        return total.count() > 0 && !isGated(next().headPosition());
     }
 
     // In and out.
@@ -162,7 +162,7 @@ public final class PriorityBacklog implements Backlog {
 
     /** Makes the oldest parked message the head, if it would be that without its delay. The caller drops the head. */
     public void unparkHead() {
-        if (parked != null && parked.sum.count > 0) {
+        if (parked != null && parked.sum.count() > 0) {
             PagedSequence next = next();
             if (next.isEmpty() || (next == parked.firstSequence() && parked.firstPosition() < next.headPosition())) {
                 parked.release(parked.firstPosition());
@@ -171,7 +171,7 @@ public final class PriorityBacklog implements Backlog {
     }
 
     public int parkedCount() {
-        return parked == null ? 0 : parked.sum.count;
+        return parked == null ? 0 : parked.sum.count();
     }
 
     @Override
@@ -186,7 +186,7 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public @Nullable QueueEntry head() {
-        return total.count == 0 ? null : next().head();
+        return total.count() == 0 ? null : next().head();
     }
 
     /** Removes the head, which must be in memory. */
@@ -216,7 +216,7 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public void clear(Consumer<QueueEntry> held) {
-        while (total.count > 0) {
+        while (total.count() > 0) {
             unparkHead();
             next().clear(held);
         }
@@ -341,7 +341,7 @@ public final class PriorityBacklog implements Backlog {
     public void markSeen(QueueEntry entry) {
         PagedSequence sequence = sequenceOf(entry.priority());
         sequence.seen = Math.max(sequence.seen, entry.position());
-        if (sequence != lowest && entry.redelivered() && entry.deliveryCount == 0) {
+        if (sequence != lowest && entry.redelivered() && entry.deliveryCount() == 0) {
             uncountedReturn = Math.max(uncountedReturn, entry.position());
         }
     }

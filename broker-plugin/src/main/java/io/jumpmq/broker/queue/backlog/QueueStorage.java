@@ -115,11 +115,13 @@ public final class QueueStorage {
             PublishTicket.accept(ticket);
             return;
         }
-        entry.logged = true;
+        entry.markLogged();
         countPersistent(entry);
         PendingConfirm confirm = ticket == null ? null : new PendingConfirm(entry.position(), ticket);
         if (confirm != null) {
-            entry.confirm = mayConfirmEarly ? confirm : null;
+            if (mayConfirmEarly) {
+                entry.confirmWhenConsumed(confirm);
+            }
             becomingDurable.add(confirm);
         }
         if (log.append(entry, true)) {
@@ -148,8 +150,8 @@ public final class QueueStorage {
 
     /** Appends a message as transient, unless the log has it. */
     public void log(QueueEntry entry) {
-        if (!entry.logged) {
-            entry.logged = true;
+        if (!entry.logged()) {
+            entry.markLogged();
             log.append(entry, false);
             recordDeath(entry);
         }
@@ -181,8 +183,8 @@ public final class QueueStorage {
         countHeaders(entry);
         if (!entry.hasBody()) {
             annotations.add(entry);
-        } else if (entry.logged) {
-            log.annotated(entry, entry.persistent);
+        } else if (entry.logged()) {
+            log.annotated(entry, entry.persistent());
         }
     }
 
@@ -198,7 +200,7 @@ public final class QueueStorage {
     /** If a stored message has died, notes that in the log, so that it is not delivered after a restart. */
     public void recordDeath(QueueEntry entry) {
         DeathReason death = entry.death();
-        if (entry.logged && death != null) {
+        if (entry.logged() && death != null) {
             beforeRemoval.accept(entry.position());
             log.died(entry, death);
         }
@@ -206,8 +208,8 @@ public final class QueueStorage {
 
     /** If a stored message is ready again, notes that in the log. With priorities, its position does not tell that after a restart. */
     void recordReturn(QueueEntry entry) {
-        if (entry.logged && entry.redelivered() && entry.death() == null) {
-            entry.deliveryCount = Math.max(1, entry.deliveryCount);
+        if (entry.logged() && entry.redelivered() && entry.death() == null) {
+            entry.raiseCounts(entry.acquiredCount(), 1);
             log.returned(entry);
         }
     }
@@ -215,7 +217,7 @@ public final class QueueStorage {
     /** A delivered message is ready again. The log keeps its delivery count if that matters, or if it is about to be paged out. */
     public void requeued(QueueEntry entry, boolean isCounted) {
         mayPageOut = true;
-        if (entry.logged && (isCounted || (!entry.hasBody() && entry.deliveryCount > 0))) {
+        if (entry.logged() && (isCounted || (!entry.hasBody() && entry.deliveryCount() > 0))) {
             log.returned(entry);
         }
     }
@@ -235,31 +237,31 @@ public final class QueueStorage {
     }
 
     private void countPersistent(QueueEntry entry) {
-        if (!entry.persistent && isPersistent(entry.message())) {
-            entry.persistent = true;
+        if (!entry.persistent() && isPersistent(entry.message())) {
+            entry.markPersistentCounted(true);
             persistent.add(1, entry.bodyBytes());
         }
     }
 
     /** A message stays in memory. */
     public void countHeaders(QueueEntry entry) {
-        if (!entry.headersCounted) {
-            entry.headersCounted = true;
+        if (!entry.headersCounted()) {
+            entry.markHeadersCounted(true);
             headerBytes += entry.headerBytes();
         }
     }
 
     private void uncountHeaders(QueueEntry entry) {
-        if (entry.headersCounted) {
-            entry.headersCounted = false;
+        if (entry.headersCounted()) {
+            entry.markHeadersCounted(false);
             headerBytes -= entry.headerBytes();
         }
     }
 
     /** A message no longer counts for the queue, but the log keeps it. */
     public void release(QueueEntry entry) {
-        if (entry.persistent) {
-            entry.persistent = false;
+        if (entry.persistent()) {
+            entry.markPersistentCounted(false);
             persistent.add(-1, -entry.bodyBytes());
         }
         uncountHeaders(entry);
@@ -277,7 +279,7 @@ public final class QueueStorage {
     /** A consumer has taken a message for good, so its publisher need not wait for the log. */
     public void consumed(QueueEntry entry) {
         delete(entry);
-        confirm(entry.confirm);
+        confirm(entry.confirm());
     }
 
     /**
@@ -286,7 +288,7 @@ public final class QueueStorage {
      */
     public void discard(QueueEntry entry) {
         delete(entry);
-        PendingConfirm confirm = entry.confirm;
+        PendingConfirm confirm = entry.confirm();
         if (confirm != null && confirm.isWaiting() && output.isReplicated()) {
             log.whenSafe(() -> confirm(confirm));
         } else {
@@ -312,8 +314,8 @@ public final class QueueStorage {
         release(entry);
         annotations.remove(entry.position());
         entry.setDeath(null);
-        if (entry.logged) {
-            entry.logged = false;
+        if (entry.logged()) {
+            entry.markDeleted();
             beforeRemoval.accept(entry.position());
             log.delete(entry.position());
         }
@@ -329,7 +331,7 @@ public final class QueueStorage {
         if (hasPriorities) {
             recordReturn(entry);
         }
-        countPagedOut(1, entry.bodyBytes(), entry.persistent, part);
+        countPagedOut(1, entry.bodyBytes(), entry.persistent(), part);
     }
 
     void countPagedOut(int count, long bytes, boolean arePersistent, Sum.PagedOut part) {
@@ -365,15 +367,10 @@ public final class QueueStorage {
 
     /** A message is in memory again. */
     void loaded(QueueEntry entry, LogListener.Stored stored, Sum.PagedOut part) {
-        entry.annotated = stored.annotated();
-        entry.logged = true;
-        entry.persistent = isPersistent(stored.message());
-        entry.acquiredCount = stored.deliveryCount();
-        entry.deliveryCount = stored.deliveryCount();
-        entry.setDeath(stored.death());
+        entry.markLoaded(stored, isPersistent(stored.message()));
         afterLoad.accept(entry);
         countHeaders(entry);
-        countPagedOut(-1, -entry.bodyBytes(), entry.persistent, part);
+        countPagedOut(-1, -entry.bodyBytes(), entry.persistent(), part);
         MessageHeader header = annotations.remove(entry.position());
         if (header != null) {
             annotate(entry, header);
@@ -383,7 +380,7 @@ public final class QueueStorage {
     /** A message cannot be read. The log keeps what is left of it until the queue is purged. */
     void unreadable(int bodyBytes, Sum.PagedOut part) {
         hasUnreadable = true;
-        boolean isPersistent = part.persistent.count > 0;
+        boolean isPersistent = part.persistent.count() > 0;
         countPagedOut(-1, -bodyBytes, isPersistent, part);
         if (isPersistent) {
             persistent.add(-1, -bodyBytes);
@@ -392,14 +389,14 @@ public final class QueueStorage {
 
     /** All paged-out messages of a pager are gone. */
     void dropped(Sum.PagedOut part) {
-        persistent.add(-part.persistent.count, -part.persistent.bytes);
-        part.persistent.add(-part.persistent.count, -part.persistent.bytes);
-        countPagedOut(-part.count, -part.bytes, false, part);
+        persistent.add(-part.persistent.count(), -part.persistent.bytes());
+        part.persistent.add(-part.persistent.count(), -part.persistent.bytes());
+        countPagedOut(-part.count(), -part.bytes(), false, part);
     }
 
     /** Whether the log has messages that no entry in memory stands for. */
     public boolean hasMoreInLog() {
-        return pagedOut.count > 0 || hasUnreadable;
+        return pagedOut.count() > 0 || hasUnreadable;
     }
 
     /** Deletes all messages below {@code end} from the log, except the spared ones. */
@@ -438,7 +435,7 @@ public final class QueueStorage {
     public void abandon() {
         states.abandon();
         annotations.retainAll(Set.of());
-        persistent.add(-persistent.count, -persistent.bytes);
+        persistent.add(-persistent.count(), -persistent.bytes());
         headerBytes = 0;
         reservedBytes = 0;
         becomingDurable.forEach(PendingConfirm::abandon);

@@ -33,26 +33,25 @@ public final class QueueConsumer {
 
     private boolean isThrottled;
 
-    public int prefetch;
-    public boolean needsCredit;
+    private int prefetch;
+    private boolean needsCredit;
 
-    /** Counts all its deliveries, and may overflow. */
-    public int delivered;
+    private int delivered;
 
     /** Delivered and not yet acknowledged or returned. */
-    public int unacknowledged;
+    private int unacknowledged;
 
     /** What may still be sent before the connection has written some; below 0 after a message larger than the rest. */
-    public int windowBytes = QueuePort.WINDOW_BYTES;
+    private int windowBytes = QueuePort.WINDOW_BYTES;
 
     /** How many messages it may still be delivered, if it {@linkplain #needsCredit needs} credit for each. */
-    public int credit;
+    private int credit;
 
     /** Whether the queue has asked its channel for credit, and received none since. */
-    public boolean wantsCredit;
+    private boolean wantsCredit;
 
-    // Its place among those that are served in turn: see RoundRobin.
-    public RoundRobin.@Nullable Rank rank;
+    // RoundRobin owns the next four fields.
+    RoundRobin.@Nullable Rank rank;
 
     @Nullable QueueConsumer previous;
 
@@ -60,10 +59,9 @@ public final class QueueConsumer {
 
     boolean inRotation;
 
-    /** Its member of an elastic queue, also after it has left. */
-    public @Nullable Member member;
+    private @Nullable Member member;
 
-    public boolean standsBy;
+    private boolean standsBy;
 
     private boolean isHeldBack;
 
@@ -127,6 +125,87 @@ public final class QueueConsumer {
     /** How many messages it has that it did not acknowledge yet. On the queue's loop. */
     public int unacknowledged() {
         return unacknowledged;
+    }
+
+    /** Counts all its deliveries, and may overflow. */
+    public int delivered() {
+        return delivered;
+    }
+
+    public int windowBytes() {
+        return windowBytes;
+    }
+
+    public boolean needsCredit() {
+        return needsCredit;
+    }
+
+    public int credit() {
+        return credit;
+    }
+
+    public boolean wantsCredit() {
+        return wantsCredit;
+    }
+
+    /** Its member of an elastic queue, also after it has left. */
+    public @Nullable Member member() {
+        return member;
+    }
+
+    public void join(Member joined) {
+        member = joined;
+    }
+
+    public void setStandingBy(boolean standingBy) {
+        standsBy = standingBy;
+    }
+
+    public void setPrefetch(int limit) {
+        prefetch = limit;
+    }
+
+    public void requireCredit(boolean required) {
+        needsCredit = required;
+    }
+
+    public void grantCredit(int count) {
+        wantsCredit = false;
+        credit += count;
+    }
+
+    /** Gives its unused credit back to its channel or link. */
+    public void returnCredit() {
+        int unused = credit;
+        credit = 0;
+        endpoint.creditReturned(this, unused);
+    }
+
+    /** Counts a delivery, which uses one credit if the consumer needs credit. */
+    public void countDelivery() {
+        delivered++;
+        if (needsCredit) {
+            credit--;
+        }
+    }
+
+    /** A delivery of this size goes to its connection. */
+    public void sent(int bytes) {
+        windowBytes -= bytes;
+    }
+
+    /** Its connection has written deliveries of this size. */
+    public void written(int bytes) {
+        windowBytes += bytes;
+    }
+
+    /** An unsettled delivery now counts against its prefetch limit. */
+    public void occupySlot() {
+        unacknowledged++;
+    }
+
+    public void freeSlot() {
+        unacknowledged--;
     }
 
     /** Stops deliveries until {@code MessageQueue.reattach}. On the queue's loop. */

@@ -59,7 +59,7 @@ public final class Deduplication {
         this.counters = counters;
         this.log = new IdLog(persistentIds, storage.states());
         storage.beforeRemoval(log::beforeRemoval);
-        counters.windowMillis = settings.windowMillis();
+        counters.recordWindow(counters.ids(), settings.windowMillis());
     }
 
     /** Applies a new window, also to the ids that the queue has. */
@@ -96,7 +96,7 @@ public final class Deduplication {
         if (Exemption.isGranted(message)) {
             return false;
         }
-        counters.duplicates++;
+        counters.countDuplicate();
         output.discardedDuplicate();
         if (ticket != null) {
             waiting.add(ticket);
@@ -115,10 +115,10 @@ public final class Deduplication {
     /** Stores a new message and remembers its id. */
     public void store(MessageId id, QueueEntry entry, @Nullable PublishTicket ticket, long nowMillis) {
         storage.storeUntilSafe(entry, ticket);
-        if (entry.persistent) {
+        if (entry.persistent()) {
             log.appended(entry.position());
         }
-        add(entry.persistent ? persistentIds : transientIds, id, nowMillis - shortening(entry.message()));
+        add(entry.persistent() ? persistentIds : transientIds, id, nowMillis - shortening(entry.message()));
         sweepAtMillis = Math.min(sweepAtMillis, nowMillis + SWEEP_MILLIS);
         report(nowMillis);
     }
@@ -166,7 +166,7 @@ public final class Deduplication {
             IdSet older = persistentIds.oldestMillis() < transientIds.oldestMillis() ? persistentIds : transientIds;
             evictedMillis = Math.max(evictedMillis, older.oldestMillis());
             older.removeOldest();
-            counters.evictedIds++;
+            counters.countEvictedId();
         }
     }
 
@@ -176,8 +176,7 @@ public final class Deduplication {
     }
 
     private void report(long nowMillis) {
-        counters.ids = size();
-        counters.windowMillis = nowMillis - Math.max(evictedMillis, startMillis(nowMillis));
+        counters.recordWindow(size(), nowMillis - Math.max(evictedMillis, startMillis(nowMillis)));
     }
 
     public long nextDeadline() {

@@ -39,12 +39,12 @@ public final class DelayBacklog implements Backlog {
 
     @Override
     public int count() {
-        return total.count;
+        return total.count();
     }
 
     @Override
     public long bytes() {
-        return total.bytes;
+        return total.bytes();
     }
 
     @Override
@@ -70,7 +70,7 @@ public final class DelayBacklog implements Backlog {
 
     @Override
     public long firstPosition() {
-        return total.count == 0 ? Long.MAX_VALUE : 0;
+        return total.count() == 0 ? Long.MAX_VALUE : 0;
     }
 
     /** The message's own time to live starts in its destination. */

@@ -59,7 +59,7 @@ public final class Consumers {
         List<QueueConsumer> known = leaving.stream().filter(all::remove).toList();
         for (QueueConsumer consumer : known) {
             draining.remove(consumer);
-            if (consumer.unacknowledged > 0 && (closing || (singleActive && consumer == active()))) {
+            if (consumer.unacknowledged() > 0 && (closing || (singleActive && consumer == active()))) {
                 awaited.add(new Awaited(consumer, closing ? QueueEntry.NEVER : nowMillis + CANCELLED_WAIT_MILLIS));
             }
         }
@@ -93,21 +93,19 @@ public final class Consumers {
     public void endDrains(Feed feed) {
         for (int i = draining.size() - 1; i >= 0; i--) {
             QueueConsumer consumer = draining.get(i);
-            int unused = consumer.credit;
-            if (unused == 0) {
+            if (consumer.credit() == 0) {
                 draining.remove(i);
             } else if (!feed.isLoadingFor(consumer)
                     || !consumer.hasRoom()
                     || (active() != null && active() != consumer)) {
                 draining.remove(i);
-                consumer.credit = 0;
-                consumer.endpoint().creditReturned(consumer, unused);
+                consumer.returnCredit();
             }
         }
     }
 
     private boolean isAwaiting() {
-        awaited.removeIf(left -> left.consumer.unacknowledged == 0);
+        awaited.removeIf(left -> left.consumer.unacknowledged() == 0);
         return !awaited.isEmpty();
     }
 

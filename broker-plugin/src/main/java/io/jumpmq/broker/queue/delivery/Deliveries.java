@@ -65,17 +65,10 @@ public final class Deliveries implements Claimable {
 
     /** Delivers a message that is not in the backlog. */
     public void deliver(QueueConsumer consumer, QueueEntry entry) {
-        consumer.delivered++;
-        if (consumer.needsCredit) {
-            consumer.credit--;
-        }
-        if (consumer.noAck()) {
-            counters.deliveredNoAck++;
-        } else {
-            counters.delivered++;
-        }
+        consumer.countDelivery();
+        counters.countDelivery(consumer.noAck());
         Delivery delivery = handOut(entry, consumer, consumer.noAck());
-        consumer.windowBytes -= delivery.message().footprint();
+        consumer.sent(delivery.message().footprint());
         memory.delivered(consumer);
         consumers.served(consumer);
         consumer.endpoint().deliver(consumer, delivery);
@@ -84,19 +77,16 @@ public final class Deliveries implements Claimable {
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
         QueueEntry entry = feed.fetch(nowMillis);
         if (entry == null) {
-            counters.getEmpty++;
+            counters.countEmptyGet();
             return null;
-        } else if (noAck) {
-            counters.gotNoAck++;
-        } else {
-            counters.got++;
         }
+        counters.countGet(noAck);
         return handOut(entry, null, noAck);
     }
 
     private Delivery handOut(QueueEntry entry, @Nullable QueueConsumer consumer, boolean noAck) {
         if (entry.redelivered()) {
-            counters.redelivered++;
+            counters.countRedelivery();
             retries.recall(entry);
         }
         ready.markSeen(entry);
@@ -121,25 +111,16 @@ public final class Deliveries implements Claimable {
 
     /** Keeps an entry until it is settled, and returns the attempt. The consumer is null if it counts against no prefetch limit. */
     private int hold(QueueEntry entry, @Nullable QueueConsumer consumer) {
-        attach(entry, consumer);
+        entry.attach(consumer);
         storage.countHeaders(entry);
         feed.held(entry, consumer);
         return unacked.add(entry, consumer == null ? null : consumer.endpoint().holder());
     }
 
-    private static void attach(QueueEntry entry, @Nullable QueueConsumer consumer) {
-        entry.consumer = consumer;
-        if (consumer != null) {
-            consumer.unacknowledged++;
-        }
-    }
-
     /** Frees the entry's prefetch slot. */
     private void detach(QueueEntry entry) {
-        QueueConsumer consumer = entry.consumer;
+        QueueConsumer consumer = entry.detach();
         if (consumer != null) {
-            consumer.unacknowledged--;
-            entry.consumer = null;
             retries.suspects().endTrial(entry);
             memory.settled(consumer);
         }
@@ -166,9 +147,9 @@ public final class Deliveries implements Claimable {
         QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
         if (entry == null) {
             return feed.keepBucket(delivery);
-        } else if (entry.consumer != consumer) {
+        } else if (entry.consumer() != consumer) {
             detach(entry);
-            attach(entry, consumer);
+            entry.attach(consumer);
         }
         return unacked.add(entry);
     }
@@ -197,7 +178,7 @@ public final class Deliveries implements Claimable {
         }
         release(delivery, entry);
         if (entry != null) {
-            counters.acknowledged++;
+            counters.countAcknowledgement();
             consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);
@@ -248,7 +229,7 @@ public final class Deliveries implements Claimable {
     public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
         for (Delivery delivery : deliveries) {
             QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
-            boolean wasFetched = held != null && held.consumer == null;
+            boolean wasFetched = held != null && held.consumer() == null;
             QueueEntry entry = take(delivery);
             if (entry != null && !retries.restore(entry, how, wasFetched, deliveryLimit, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);

@@ -84,7 +84,7 @@ public final class DeliveryMemory {
     /** A consumer has been given a message. */
     void delivered(QueueConsumer consumer) {
         recount(consumer);
-        if (isThrottled && consumer.unacknowledged > 0) {
+        if (isThrottled && consumer.unacknowledged() > 0) {
             consumer.setThrottled(true);
             throttled.add(consumer);
         }
@@ -93,7 +93,7 @@ public final class DeliveryMemory {
     /** A consumer has settled a message. */
     void settled(QueueConsumer consumer) {
         recount(consumer);
-        if (isThrottled && consumer.unacknowledged == 0) {
+        if (isThrottled && consumer.unacknowledged() == 0) {
             consumer.setThrottled(false);
             throttled.remove(consumer);
         }

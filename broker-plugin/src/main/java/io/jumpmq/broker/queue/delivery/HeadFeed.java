@@ -134,7 +134,7 @@ public final class HeadFeed implements Feed {
     }
 
     private boolean isAllStored() {
-        return storage.log().loads() && storage.persistent.count >= ready.count();
+        return storage.log().loads() && storage.persistent.count() >= ready.count();
     }
 
     @Override
@@ -171,7 +171,7 @@ public final class HeadFeed implements Feed {
     /** Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could alternate forever. */
     private void readAhead(boolean hasDelivered) {
         if (consumers.count() > 0
-                && storage.pagedOut.count > 0
+                && storage.pagedOut.count() > 0
                 && ready.next().isRunningLow()
                 && (hasDelivered || ready.head() == null)) {
             load(ready.next(), true);

@@ -60,7 +60,7 @@ public final class SingleActiveDispatcher implements Dispatcher {
 
     @Override
     public void resume(@Nullable QueueConsumer consumer) {
-        if (challenger != null && active != null && active.unacknowledged == 0) {
+        if (challenger != null && active != null && active.unacknowledged() == 0) {
             active = challenger;
             challenger = null;
         }

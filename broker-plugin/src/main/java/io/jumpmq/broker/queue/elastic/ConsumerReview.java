@@ -70,7 +70,7 @@ public final class ConsumerReview {
             if (active == null) {
                 continue;
             }
-            delivered.put(active, active.delivered);
+            delivered.put(active, active.delivered());
             if (member.consumers.size() > 1 && member.consumers.get(1).priority() == active.priority()) {
                 found.add(new ConsumerWarning(Kind.SHARED_MEMBER_ID, member.id));
             }
@@ -93,8 +93,8 @@ public final class ConsumerReview {
     /** Whether it could take more, and has settled nothing, or all its deliveries a few times, as after a timeout. */
     private boolean mayAwaitBatch(QueueConsumer consumer) {
         int held = consumer.unacknowledged();
-        int delivered = consumer.delivered - deliveredBefore.getOrDefault(consumer, 0);
-        boolean hasCapacity = consumer.hasRoom() && (!consumer.needsCredit || consumer.credit > 0);
+        int delivered = consumer.delivered() - deliveredBefore.getOrDefault(consumer, 0);
+        boolean hasCapacity = consumer.hasRoom() && (!consumer.needsCredit() || consumer.credit() > 0);
         return hasCapacity && held > 0 && delivered % held == 0 && delivered / held <= MAX_ROUNDS;
     }
 }

@@ -72,7 +72,7 @@ public final class ElasticMembers implements Dispatcher {
         if (headers == null && consumer.options().assignmentHeaders()) {
             headers = new AssignmentHeaders(buckets.size(), numbers);
         }
-        consumer.member = member;
+        consumer.join(member);
         member.consumers.add(consumer);
         member.consumers.sort(BY_PRIORITY);
         activate(member);
@@ -142,7 +142,7 @@ public final class ElasticMembers implements Dispatcher {
         for (ElasticMember member : members) {
             byId.put(member.id, member);
             boolean works = member.active != null && (buckets.isFree() || after.bucketsOf(member.id) > 0);
-            member.consumers.forEach(consumer -> consumer.standsBy = !works || consumer != member.active);
+            member.consumers.forEach(consumer -> consumer.setStandingBy(!works || consumer != member.active));
             if (works) {
                 working.add(member);
                 resume(member.active);

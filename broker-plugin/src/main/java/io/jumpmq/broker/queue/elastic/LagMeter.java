@@ -77,7 +77,7 @@ final class LagMeter {
         BucketDemand demand = buckets.line(entry.bucket()).demand;
         demand.completed();
         hadWork = true;
-        ElasticMember member = ElasticMember.of(entry.consumer);
+        ElasticMember member = ElasticMember.of(entry.consumer());
         if (member != null) {
             long latency = KeyLookup.unsettledMillis(entry, nowMillis);
             member.pace.acknowledged(demand, nowMillis - latency, nowMillis);
@@ -135,7 +135,7 @@ final class LagMeter {
 
     /** A message that comes back once may only have lost its consumer. */
     private static boolean hasFailed(QueueEntry entry) {
-        return Math.max(entry.acquiredCount, entry.deliveryCount) > 1;
+        return Math.max(entry.acquiredCount(), entry.deliveryCount()) > 1;
     }
 
     private boolean isStuck(BucketLine line) {
@@ -148,7 +148,7 @@ final class LagMeter {
 
     private void examine(QueueEntry entry, Map<ElasticMember, MemberLag> lags, long nowMillis) {
         BucketLine line = buckets.line(entry.bucket());
-        MemberLag holder = lags.get(ElasticMember.of(entry.consumer));
+        MemberLag holder = lags.get(ElasticMember.of(entry.consumer()));
         long heldMillis = KeyLookup.unsettledMillis(entry, nowMillis);
         if (holder == null || holder.member.pace.hasPassed(nowMillis - heldMillis)) {
             line.demand.isStuck |= heldMillis > STALL * toleranceMillis;

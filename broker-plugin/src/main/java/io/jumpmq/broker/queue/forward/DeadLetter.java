@@ -99,7 +99,7 @@ public final class DeadLetter {
     /** Makes the dead letter of an entry, by the settings of the queue in which it died. */
     public static DeadLetter of(QueueEntry entry, String queue, QueueSettings settings, long nowMillis) {
         DeathReason reason = Objects.requireNonNull(entry.death());
-        long failures = settings.quorum() ? entry.deliveryCount + (reason == DeathReason.REJECTED ? 1L : 0L) : 0;
+        long failures = settings.quorum() ? entry.deliveryCount() + (reason == DeathReason.REJECTED ? 1L : 0L) : 0;
         return of(
                 entry.message(),
                 reason,

@@ -67,12 +67,12 @@ public final class DeadLettering {
     }
 
     public int count() {
-        return total.count;
+        return total.count();
     }
 
     /** Size of the bodies. */
     public long bytes() {
-        return total.bytes;
+        return total.bytes();
     }
 
     /** The memory that the log needs to remember the deaths of paged-out messages. */

@@ -27,7 +27,7 @@ public final class ForwardReceipts {
 
     /** An entry's route without the targets that are done, which may be all, and without the header. */
     static Route remaining(QueueEntry entry, Route route) {
-        if (!entry.annotated) {
+        if (!entry.annotated()) {
             return route;
         }
         Set<String> done = Set.copyOf(List.of(read(entry).split(" ", -1)));
@@ -43,6 +43,6 @@ public final class ForwardReceipts {
     private static String read(QueueEntry entry) {
         String none = entry.position() + ":";
         String value = String.valueOf(entry.message().header().header(HEADER));
-        return entry.annotated && value.startsWith(none) ? value : none;
+        return entry.annotated() && value.startsWith(none) ? value : none;
     }
 }

@@ -31,25 +31,22 @@ public class QueueEntry {
     private long expiresAtMillis;
     private final byte priority;
 
-    /** How often it was delivered and came back. */
-    public int acquiredCount;
+    /** How often it was delivered and returned. */
+    private int acquiredCount;
 
-    public int deliveryCount;
-    /** Whether the log holds it, or is to hold it. */
-    public boolean logged;
-    /** Whether it is counted among the persistent ones of its queue. */
-    public boolean persistent;
-    /** Whether its headers are counted among those that take memory. */
-    public boolean headersCounted;
+    private int deliveryCount;
+    private boolean logged;
+    private boolean persistent;
+    private boolean headersCounted;
+
     /** Whether its header has changed since it was enqueued. */
-    public boolean annotated;
+    private boolean annotated;
+
     /** The ordinal of {@link #death()}, or -1. A reference would make the entry larger. */
     private byte death = -1;
 
-    public @Nullable QueueConsumer consumer;
-
-    /** Who waits for the log to make it durable. */
-    public @Nullable PendingConfirm confirm;
+    private @Nullable QueueConsumer consumer;
+    private @Nullable PendingConfirm confirm;
 
     public QueueEntry(Message message, long position, long expiresAtMillis, int priority) {
         this.message = message;
@@ -155,9 +152,106 @@ public class QueueEntry {
         acquiredCount = redelivered() ? acquiredCount : Delivery.POSSIBLY_ACQUIRED;
     }
 
-    /** How often that was a failure. */
+    /** How often it was delivered and returned, or {@link Delivery#POSSIBLY_ACQUIRED}. */
+    public int acquiredCount() {
+        return acquiredCount;
+    }
+
+    /** How many of its deliveries have failed. */
     public int deliveryCount() {
         return deliveryCount;
+    }
+
+    /** Counts a delivery that ended without an acknowledgement. */
+    public void countReturn() {
+        acquiredCount = Math.max(0, acquiredCount) + 1;
+    }
+
+    public void countFailure() {
+        deliveryCount++;
+    }
+
+    /** Restores counts that were kept elsewhere while the entry was paged out. No count falls. */
+    public void raiseCounts(int acquired, int failed) {
+        acquiredCount = Math.max(acquiredCount, acquired);
+        deliveryCount = Math.max(deliveryCount, failed);
+    }
+
+    /** The consumer whose prefetch slot it occupies, if any. */
+    public @Nullable QueueConsumer consumer() {
+        return consumer;
+    }
+
+    /** Occupies a prefetch slot of the consumer. A fetched message has no consumer. */
+    public void attach(@Nullable QueueConsumer holder) {
+        consumer = holder;
+        if (holder != null) {
+            holder.occupySlot();
+        }
+    }
+
+    /** Frees its prefetch slot, and returns the consumer that had it. */
+    public @Nullable QueueConsumer detach() {
+        QueueConsumer holder = consumer;
+        if (holder != null) {
+            holder.freeSlot();
+            consumer = null;
+        }
+        return holder;
+    }
+
+    /** Whether the log has it, or is about to write it. */
+    public boolean logged() {
+        return logged;
+    }
+
+    public void markLogged() {
+        logged = true;
+    }
+
+    public void markDeleted() {
+        logged = false;
+    }
+
+    /** Takes over the state with which the log has stored it. */
+    public void markLoaded(LogListener.Stored stored, boolean isPersistent) {
+        annotated = stored.annotated();
+        logged = true;
+        persistent = isPersistent;
+        acquiredCount = stored.deliveryCount();
+        deliveryCount = stored.deliveryCount();
+        setDeath(stored.death());
+    }
+
+    public boolean annotated() {
+        return annotated;
+    }
+
+    /** Whether its queue counts it as a persistent message. */
+    public boolean persistent() {
+        return persistent;
+    }
+
+    public void markPersistentCounted(boolean counted) {
+        persistent = counted;
+    }
+
+    /** Whether its queue counts the memory of its headers. */
+    public boolean headersCounted() {
+        return headersCounted;
+    }
+
+    public void markHeadersCounted(boolean counted) {
+        headersCounted = counted;
+    }
+
+    /** The publisher's confirm, if consuming the message may release it before the message is durable. */
+    public @Nullable PendingConfirm confirm() {
+        return confirm;
+    }
+
+    public void confirmWhenConsumed(PendingConfirm pending) {
+        confirm = pending;
     }
 
     /** The memory that a message takes beside its body: key, header, and the rest of a large body's last region. */

@@ -72,7 +72,7 @@ public final class WriteBehindLog implements MessageLog {
 
     @Override
     public boolean append(QueueEntry entry, boolean persistent) {
-        int unconfirmed = entry.confirm == null ? 0 : entry.confirm.unconfirmed();
+        int unconfirmed = entry.confirm() == null ? 0 : entry.confirm().unconfirmed();
         if (unconfirmed == 0 || isStopped || !log.loads()) {
             return caughtUp().append(entry, persistent);
         }
@@ -133,7 +133,7 @@ public final class WriteBehindLog implements MessageLog {
         if (held.isEmpty() || position < held.element().entry.position()) {
             log.delete(position);
         }
-        while (!held.isEmpty() && !held.element().entry.logged) {
+        while (!held.isEmpty() && !held.element().entry.logged()) {
             shared.release(held.remove().bytes);
         }
     }
@@ -141,7 +141,7 @@ public final class WriteBehindLog implements MessageLog {
     /** Has all written if one is due, for that takes one flush as well. Returns whether it still holds any. */
     boolean tick(long now) {
         for (Held message : held) {
-            if (message.entry.logged && now - message.dueAt >= 0) {
+            if (message.entry.logged() && now - message.dueAt >= 0) {
                 caughtUp();
                 break;
             }
@@ -161,7 +161,7 @@ public final class WriteBehindLog implements MessageLog {
         while (!held.isEmpty()) {
             Held first = held.remove();
             shared.release(first.bytes);
-            if (first.entry.logged) {
+            if (first.entry.logged()) {
                 log.append(first.entry, true);
             }
         }

@@ -82,7 +82,7 @@ public final class Retries {
         }
         RetrySettings retry = settings.retry();
         boolean repeats = entry.redelivered() && !wasFetched;
-        entry.acquiredCount = Math.max(0, entry.acquiredCount) + 1;
+        entry.countReturn();
         if (!how.isDeathOfWorker() || !triesSuspects(deliveryLimit)) {
             suspects.forget(entry);
         } else if (!suspects.accuse(entry, how, wasFetched)) {
@@ -90,8 +90,10 @@ public final class Retries {
             return true;
         }
         boolean failed = how.isFailure(retry);
-        entry.deliveryCount += failed ? 1 : 0;
-        boolean isOverLimit = failed && entry.deliveryCount > deliveryLimit;
+        if (failed) {
+            entry.countFailure();
+        }
+        boolean isOverLimit = failed && entry.deliveryCount() > deliveryLimit;
         if (isOverLimit && !retry.pausesAtLimit()) {
             return false;
         }
@@ -127,7 +129,7 @@ public final class Retries {
         KeyState state = stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
         if (!state.isDelayed() || entry.position() <= state.position) {
             follow(state, entry, failed);
-            long dueMillis = nowMillis + settings.retry().delayMillis(entry.deliveryCount, state.delays++);
+            long dueMillis = nowMillis + settings.retry().delayMillis(entry.deliveryCount(), state.delays++);
             setDue(state, isAtLimit ? KeyState.AT_LIMIT : Math.min(dueMillis, entry.expiresAtMillis()));
         }
     }
@@ -148,8 +150,8 @@ public final class Retries {
             state.position = entry.position();
             state.delays = 0;
         }
-        state.acquiredCount = entry.acquiredCount;
-        state.deliveryCount = entry.deliveryCount;
+        state.acquiredCount = entry.acquiredCount();
+        state.deliveryCount = entry.deliveryCount();
         state.isUncounted = !failed;
     }
 
@@ -158,8 +160,7 @@ public final class Retries {
         suspects.recall(entry);
         KeyState state = failureOf(entry);
         if (state != null) {
-            entry.acquiredCount = Math.max(entry.acquiredCount, state.acquiredCount);
-            entry.deliveryCount = Math.max(entry.deliveryCount, state.deliveryCount);
+            entry.raiseCounts(state.acquiredCount, state.deliveryCount);
         }
     }
 

@@ -136,7 +136,7 @@ public final class Suspects {
         Suspect suspect = byPosition.computeIfAbsent(entry.position(), Suspect::new);
         Trial trial = wasFetched && wasSuspect ? Trial.ALONE : suspect.trial;
         suspect.trial = Trial.NONE;
-        suspect.acquiredCount = entry.acquiredCount;
+        suspect.acquiredCount = entry.acquiredCount();
         if (how == Settlement.ABANDON) {
             return true;
         } else if (trial == Trial.NONE) {
@@ -159,7 +159,7 @@ public final class Suspects {
     void recall(QueueEntry entry) {
         Suspect suspect = find(entry);
         if (suspect != null) {
-            entry.acquiredCount = Math.max(entry.acquiredCount, suspect.acquiredCount);
+            entry.raiseCounts(suspect.acquiredCount, 0);
         }
     }
 

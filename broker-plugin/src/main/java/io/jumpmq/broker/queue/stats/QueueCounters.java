@@ -10,29 +10,23 @@ import java.util.Arrays;
 public final class QueueCounters {
     private static final int NUMBERS = 17;
 
-    public long published;
-    public long refused;
-    public long delivered;
-    public long deliveredNoAck;
-    public long got;
-    public long gotNoAck;
-    public long getEmpty;
-    public long redelivered;
-    public long acknowledged;
+    private long published;
+    private long refused;
+    private long delivered;
+    private long deliveredNoAck;
+    private long got;
+    private long gotNoAck;
+    private long getEmpty;
+    private long redelivered;
+    private long acknowledged;
     private long rejected;
     private long expired;
     private long tooMany;
     private long deliveredTooOften;
-
-    /** Messages that the deduplication window has discarded. */
-    public long duplicates;
-
-    /** Ids that have left the window early, for lack of memory. */
-    public long evictedIds;
-
-    // The only two numbers that can fall: the ids in the window, and its length in effect.
-    public long ids;
-    public long windowMillis;
+    private long duplicates;
+    private long evictedIds;
+    private long ids;
+    private long windowMillis;
 
     /** Of a queue that has done nothing yet. */
     public QueueCounters() {}
@@ -82,6 +76,56 @@ public final class QueueCounters {
             ids,
             windowMillis
         };
+    }
+
+    public void countPublish() {
+        published++;
+    }
+
+    public void countRefusal() {
+        refused++;
+    }
+
+    public void countDelivery(boolean noAck) {
+        if (noAck) {
+            deliveredNoAck++;
+        } else {
+            delivered++;
+        }
+    }
+
+    public void countGet(boolean noAck) {
+        if (noAck) {
+            gotNoAck++;
+        } else {
+            got++;
+        }
+    }
+
+    public void countEmptyGet() {
+        getEmpty++;
+    }
+
+    public void countRedelivery() {
+        redelivered++;
+    }
+
+    public void countAcknowledgement() {
+        acknowledged++;
+    }
+
+    public void countDuplicate() {
+        duplicates++;
+    }
+
+    public void countEvictedId() {
+        evictedIds++;
+    }
+
+    /** Records how many ids the deduplication window holds, and its length in effect. These two numbers can fall. */
+    public void recordWindow(long idCount, long millis) {
+        ids = idCount;
+        windowMillis = millis;
     }
 
     public void died(DeathReason reason) {
@@ -135,6 +179,24 @@ public final class QueueCounters {
 
     public long acknowledged() {
         return acknowledged;
+    }
+
+    /** Messages that the deduplication window has discarded. */
+    public long duplicates() {
+        return duplicates;
+    }
+
+    /** Ids that have left the window early, for lack of memory. */
+    public long evictedIds() {
+        return evictedIds;
+    }
+
+    public long ids() {
+        return ids;
+    }
+
+    public long windowMillis() {
+        return windowMillis;
     }
 
     /** Messages that were dropped or dead-lettered for this reason. */

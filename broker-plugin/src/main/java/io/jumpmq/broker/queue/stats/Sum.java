@@ -4,8 +4,16 @@ import io.jumpmq.broker.message.Message;
 
 /** A number of messages and the size of their bodies. */
 public sealed class Sum {
-    public int count;
-    public long bytes;
+    private int count;
+    private long bytes;
+
+    public final int count() {
+        return count;
+    }
+
+    public final long bytes() {
+        return bytes;
+    }
 
     /** Negative values subtract. */
     public final void add(int messages, long bodyBytes) {

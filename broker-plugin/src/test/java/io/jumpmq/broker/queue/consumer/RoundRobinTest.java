@@ -1,9 +1,8 @@
-package io.jumpmq.broker.queue;
+package io.jumpmq.broker.queue.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.consumer.RoundRobin;
+import io.jumpmq.broker.queue.RecordingChannel;
 import org.junit.jupiter.api.Test;
 
 class RoundRobinTest {
