@@ -11,6 +11,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.runtime.Publisher;
 import io.jumpmq.broker.transfer.Pacing;
 import io.jumpmq.broker.transfer.Transfer;
@@ -19,6 +20,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -102,10 +104,12 @@ public final class ExchangeTarget implements Transfer.Target {
     }
 
     private Message exempt(Message message, QueuePort[] queues) {
-        if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
+        Set<IdSource> sources = publisher.idSources(message, queues);
+        if (sources.isEmpty()) {
+            return message;
+        } else if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {
             return Exemption.grant(message);
-        } else if (publisher.idSources(message, queues).stream()
-                .anyMatch(source -> MessageId.of(message.header(), source) != null)) {
+        } else if (sources.stream().anyMatch(source -> MessageId.of(message.header(), source) != null)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "a node of an earlier release could discard it as a duplicate: finish the upgrade first");
@@ -122,13 +126,13 @@ public final class ExchangeTarget implements Transfer.Target {
             if (outcome == PublishOutcome.ACCEPTED) {
                 answer.accepted();
             } else {
-                answer.failed(whyNot(outcome));
+                answer.failed(outcome, whyNot(outcome));
             }
         };
         if (queues.length == 0) {
             publisher.sendUnrouted(counters, exchange, message, 0, settlement, () -> {
                 publisher.countUnroutable(counters, exchange, false, /* isNacked= */ true);
-                answer.failed(whyNot(PublishOutcome.UNROUTABLE));
+                answer.failed(PublishOutcome.UNROUTABLE, whyNot(PublishOutcome.UNROUTABLE));
             });
         } else {
             Publisher.countRouted(counters, exchange, queues.length);

@@ -76,6 +76,11 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
         return new ShovelKeys(value).settings();
     }
 
+    /** Whether a message that no queue takes is discarded. If a destination queue is missing, the shovel fails instead. */
+    public boolean mayDiscard() {
+        return ackMode != AckMode.ON_CONFIRM && target.end().queue() == null;
+    }
+
     /** The URIs of both ends. */
     public List<ShovelUri> uris() {
         return Stream.concat(source.end().uris().stream(), target.end().uris().stream())

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.transfer;
 
 import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -79,6 +80,11 @@ public final class Transfer {
 
         /** The target has refused the message, or the outcome is unknown. */
         void failed(String reason);
+
+        /** The same, from a target that knows the kind of the failure. */
+        default void failed(PublishOutcome outcome, String reason) {
+            failed(reason);
+        }
     }
 
     /** The owner of a transfer. */
