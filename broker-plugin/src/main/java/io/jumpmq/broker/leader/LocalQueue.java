@@ -34,6 +34,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
+import io.jumpmq.broker.runtime.QueueActivity;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.RunningQueue;
 import io.jumpmq.metrics.DropReason;
@@ -72,11 +73,18 @@ public final class LocalQueue implements RunningQueue {
 
     private boolean isStarted;
 
+    private final QueueActivity activity;
+    private final long storeId;
+    private long activityEntry = QueueActivity.NO_ENTRY;
+
     /** From the end of its recovery until it resigns. */
     private volatile boolean isServing;
 
     /** See {@link RunningQueue.Factory}. */
-    public LocalQueue(QueueContext context, QueueRecord queue, Loop loop, Function<LogListener, MessageLog> open) {
+    public LocalQueue(
+            QueueContext context, QueueRecord queue, long storeId, Loop loop, Function<LogListener, MessageLog> open) {
+        this.activity = context.queues().activity();
+        this.storeId = storeId;
         this.context = context;
         this.queue = queue;
         this.loop = loop;
@@ -110,6 +118,12 @@ public final class LocalQueue implements RunningQueue {
         }
         memory.update(core);
         timer.update();
+        noteActivity();
+    }
+
+    /** Must follow every change of the queue's statistics. Work that passes through the mailbox calls it by itself. */
+    private void noteActivity() {
+        activityEntry = activity.note(storeId, activityEntry);
     }
 
     /** Wakes the queue's loop only if there are messages to recover, a deadline to set, or an elastic queue's rates to measure. */
@@ -149,6 +163,7 @@ public final class LocalQueue implements RunningQueue {
             gate.start();
             resumptions.start(firstPosition);
             mailbox.release(Hold.START);
+            noteActivity();
         }
     }
 
@@ -189,6 +204,7 @@ public final class LocalQueue implements RunningQueue {
     public void logEverything(boolean on) {
         if (!mailbox.isClosed()) {
             core.logEverything(on);
+            noteActivity();
         }
     }
 
@@ -219,6 +235,7 @@ public final class LocalQueue implements RunningQueue {
         grants.grantAll();
         memory.update(core);
         memory.close();
+        noteActivity();
     }
 
     @Override
@@ -537,10 +554,18 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
-    public void reviewConsumers() {
+    public QueueRecord record() {
+        return queue;
+    }
+
+    @Override
+    public boolean reviewConsumers() {
         if (queue.isElastic() || core.unacknowledged() > 0) { // A stale count only postpones the review.
             loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
         }
+        return core.unacknowledged() > 0
+                || core.keys().figures().stuckKeys() > 0
+                || (queue.isElastic() && (core.ready() > 0 || core.figures().consumers() > 0));
     }
 
     @Override

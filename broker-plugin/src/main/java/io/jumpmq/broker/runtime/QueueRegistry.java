@@ -16,10 +16,12 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -40,6 +42,12 @@ public final class QueueRegistry {
 
     /** The queues that run here, by their ids. */
     private final Map<Long, RunningQueue> local = new ConcurrentHashMap<>();
+
+    private final QueueActivity activity = new QueueActivity();
+    private final QueueActivity.Reader unreviewed = activity.newReader();
+
+    /** The queues that get the next review even if they do no work until then. */
+    private List<Long> underReview = List.of();
 
     private volatile long newestQueue;
     private volatile boolean isExpirySuspended;
@@ -127,8 +135,8 @@ public final class QueueRegistry {
     public QueueLeader run(QueueRecord queue) {
         long storeId = queue.site().id();
         Loop loop = loopOf(queue);
-        RunningQueue leader =
-                leaders.create(context, queue, loop, listener -> context.store().open(storeId, loop, listener));
+        RunningQueue leader = leaders.create(
+                context, queue, storeId, loop, listener -> context.store().open(storeId, loop, listener));
         leader.startAlone(context.store().recovered(storeId, queue.settings()));
         return register(storeId, leader);
     }
@@ -148,18 +156,20 @@ public final class QueueRegistry {
 
     /** Creates and registers a queue's leader. The caller starts it, and passes the log's callbacks on to it. */
     public QueueLeader lead(QueueRecord queue, long storeId, MessageLog log) {
-        return register(storeId, leaders.create(context, queue, loopOf(queue), listener -> log));
+        return register(storeId, leaders.create(context, queue, storeId, loopOf(queue), listener -> log));
     }
 
     private QueueLeader register(long storeId, RunningQueue leader) {
         context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
         local.put(storeId, leader);
+        activity.add(storeId);
         return leader;
     }
 
     /** Unregisters a leader. */
     public void remove(long storeId) {
         if (local.remove(storeId) != null) {
+            activity.add(storeId);
             context.counters().events().count(NodeCounters.Event.QUEUE_DELETED);
         }
     }
@@ -169,6 +179,21 @@ public final class QueueRegistry {
     /** A queue that runs here, by its id; null: none does. */
     public @Nullable QueueLeader localQueue(long id) {
         return local.get(id);
+    }
+
+    /** The catalog's record of a queue that runs here; null if none has this store id. */
+    public @Nullable QueueRecord localRecord(long storeId) {
+        RunningQueue leader = local.get(storeId);
+        return leader == null ? null : leader.record();
+    }
+
+    /** The store ids of the queues that run here. */
+    public Set<Long> localIds() {
+        return Collections.unmodifiableSet(local.keySet());
+    }
+
+    public QueueActivity activity() {
+        return activity;
     }
 
     /** Whether a queue runs on this node. */
@@ -207,9 +232,27 @@ public final class QueueRegistry {
 
     // All local queues at once.
 
-    /** Has the queues look for consumers that hang or limit their throughput. Any thread; every few seconds. */
-    public void reviewConsumers() {
-        local.values().forEach(RunningQueue::reviewConsumers);
+    /**
+     * Has the queues look for consumers that hang or limit their throughput. Call it every few seconds, from one thread at
+     * a time.
+     *
+     * @return the queues that were reviewed, which include all that have stuck keys
+     */
+    public List<QueueRecord> reviewConsumers() {
+        Set<Long> due = unreviewed.read(local::keySet);
+        due.addAll(underReview);
+        underReview = new ArrayList<>();
+        List<QueueRecord> reviewed = new ArrayList<>();
+        for (long id : due) {
+            RunningQueue leader = local.get(id);
+            if (leader != null) {
+                reviewed.add(leader.record());
+                if (leader.reviewConsumers()) {
+                    underReview.add(id);
+                }
+            }
+        }
+        return reviewed;
     }
 
     /** Pages out what the queues can, under memory pressure. */

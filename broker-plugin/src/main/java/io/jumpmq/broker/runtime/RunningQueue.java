@@ -18,7 +18,12 @@ public interface RunningQueue extends QueueLeader {
          *
          * @param open opens the queue's log, which answers to the given listener
          */
-        RunningQueue create(QueueContext context, QueueRecord queue, Loop loop, Function<LogListener, MessageLog> open);
+        RunningQueue create(
+                QueueContext context,
+                QueueRecord queue,
+                long storeId,
+                Loop loop,
+                Function<LogListener, MessageLog> open);
     }
 
     /** Starts a queue without replicas, on the catalog's loop and before other threads can reach it. */
@@ -36,8 +41,10 @@ public interface RunningQueue extends QueueLeader {
     /** Restarts the queue's {@code x-expires}. */
     void renewLease();
 
-    /** See {@link QueueRegistry#reviewConsumers}. */
-    void reviewConsumers();
+    QueueRecord record();
+
+    /** See {@link QueueRegistry#reviewConsumers}. Returns whether it needs the next review even if it stays idle. */
+    boolean reviewConsumers();
 
     /** See {@link QueueRegistry#pausedKeys}. */
     OptionalLong pausedKeys();

@@ -109,7 +109,7 @@ final class LeaderLink {
         lags = current.lags();
         unreceived = current.unreceived();
         if (loop.index() == 0) {
-            current.watch(peer.queues());
+            current.watchQueues();
         }
         loop.schedule(
                 () -> updateStatistics(current),

@@ -42,6 +42,7 @@ final class LeaderNode {
     /** The consumers that are on standby at an elastic queue. */
     private final Set<Long> standby = ConcurrentHashMap.newKeySet();
 
+    private final AtomicLong queueChanges = new AtomicLong();
     private final AtomicLong lastConsumer = new AtomicLong();
 
     private final Backpressure backpressure;
@@ -93,6 +94,7 @@ final class LeaderNode {
     /** Adds a queue, and has all loops connect. */
     void add(RemoteQueue queue) {
         queues.put(queue.id(), queue);
+        queueChanges.incrementAndGet();
         connectAll();
     }
 
@@ -144,6 +146,7 @@ final class LeaderNode {
 
     void remove(RemoteQueue queue) {
         queues.remove(queue.id(), queue);
+        queueChanges.incrementAndGet();
         if (!alarm.isEmpty()) {
             backpressure.alarmChanges().fire();
         }
@@ -151,6 +154,11 @@ final class LeaderNode {
 
     Collection<RemoteQueue> queues() {
         return queues.values();
+    }
+
+    /** Rises after each change of {@link #queues}. */
+    long queueChanges() {
+        return queueChanges.get();
     }
 
     QueueLag lag(RemoteQueue queue) {

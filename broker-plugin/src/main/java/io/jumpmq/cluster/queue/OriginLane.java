@@ -31,7 +31,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -73,6 +72,11 @@ final class OriginLane implements LaneHandler {
     private final LongObjectMap<Consumer> consumers = new LongObjectHashMap<>();
     private final DeliveryRuns acknowledged = new DeliveryRuns();
     private Set<RemoteQueue> watched = Set.of();
+    private long watchedChanges;
+
+    /** False while no ledger can have an unanswered publish. */
+    private boolean mayLag;
+
     private boolean isOpen;
     private boolean isGivenUp;
     private int peerVersion = Numbers.OLDEST_PROTOCOL;
@@ -117,11 +121,13 @@ final class OriginLane implements LaneHandler {
     }
 
     void publish(long queue, NumberedPublish publish) {
+        mayLag = true;
         publishes.write(begin(Order.ENQUEUE, queue), publish);
         outbox.end();
     }
 
     void attach(long queue, PublishLedger ledger) {
+        mayLag = true;
         ledgers.put(queue, ledger);
     }
 
@@ -156,10 +162,15 @@ final class OriginLane implements LaneHandler {
                 in -> ResumptionCodec.readResumed(in, numbers, claims, readGrantedAttempts(in)));
     }
 
-    /** Subscribes to the statistics of exactly these queues. */
-    void watch(Collection<RemoteQueue> queues) {
+    /** Subscribes to the statistics of exactly the queues that the node leads. */
+    void watchQueues() {
+        long changes = peer.queueChanges();
+        if (changes == watchedChanges) {
+            return;
+        }
+        watchedChanges = changes;
         Set<RemoteQueue> before = watched;
-        watched = new LinkedHashSet<>(queues);
+        watched = new LinkedHashSet<>(peer.queues());
         before.stream().filter(queue -> !watched.contains(queue)).forEach(queue -> tell(Order.UNWATCH, queue.id()));
         watched.stream().filter(queue -> !before.contains(queue)).forEach(queue -> tell(Order.WATCH, queue.id()));
     }
@@ -422,9 +433,13 @@ final class OriginLane implements LaneHandler {
 
     /** Unanswered publishes, by queue. */
     Map<Long, QueueLag> lags() {
+        if (!mayLag) {
+            return Map.of();
+        }
         Map<Long, QueueLag> lags = new HashMap<>();
         ledgers.forEach((queue, ledger) -> lags.put(queue, ledger.lag()));
         lags.values().removeIf(QueueLag.NONE::equals);
+        mayLag = !lags.isEmpty();
         return lags;
     }
 

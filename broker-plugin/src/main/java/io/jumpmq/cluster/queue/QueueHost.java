@@ -90,7 +90,8 @@ final class QueueHost implements LaneHandler {
         this.batches = new BatchReader(broker.incarnation());
         this.publishes = new HostedPublishes(broker, node, loop, outbox, formats);
         this.deliveries = new HostedDeliveries(loop, outbox, broker.counters().drops(), formats);
-        this.figures = new WatchedFigures(loop, outbox, id -> current(id).figures());
+        this.figures = new WatchedFigures(
+                loop, outbox, broker.queues().activity(), id -> current(id).figures());
         this.absent = new UnreachableQueue(
                 "a deleted or moved queue",
                 () -> broker.counters()

@@ -2,16 +2,18 @@ package io.jumpmq.cluster.queue;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.runtime.QueueActivity;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.util.HashMap;
-import java.util.Map;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
+import java.util.Set;
 import java.util.function.LongFunction;
 
 /** Sends another node the statistics of the queues that it watches, whenever they have changed. */
 final class WatchedFigures {
-    /** The shortest interval between two checks. With more queues than this, each adds a millisecond. */
+    /** The shortest interval between two checks. With more active queues than this, each adds a millisecond. */
     static final int INTERVAL_MILLIS = 1_000;
 
     private final Loop loop;
@@ -19,19 +21,26 @@ final class WatchedFigures {
     private final LongFunction<QueueFigures> figures;
     private final ByteBuf scratch = Unpooled.buffer();
 
-    /** The statistics as they were sent last, by the queue's id. */
-    private final Map<Long, ByteBuf> sent = new HashMap<>();
+    private final QueueActivity.Reader active;
+
+    /** By queue id: the statistics that were sent last, or an empty buffer once the queue is idle. */
+    private final LongObjectMap<ByteBuf> sent = new LongObjectHashMap<>();
+
+    /** The queues of the last check. */
+    private Set<Long> checked = Set.of();
 
     private boolean isScheduled;
 
-    WatchedFigures(Loop loop, Outbox outbox, LongFunction<QueueFigures> figures) {
+    WatchedFigures(Loop loop, Outbox outbox, QueueActivity activity, LongFunction<QueueFigures> figures) {
+        this.active = activity.newReader();
         this.loop = loop;
         this.outbox = outbox;
         this.figures = figures;
     }
 
     void watch(long queue) {
-        sent.put(queue, sendIfChanged(queue, Unpooled.EMPTY_BUFFER));
+        sent.put(queue, Unpooled.EMPTY_BUFFER);
+        send(queue);
         schedule();
     }
 
@@ -51,13 +60,23 @@ final class WatchedFigures {
     private void schedule() {
         if (!isScheduled && !sent.isEmpty()) {
             isScheduled = true;
-            loop.schedule(this::check, Math.max(INTERVAL_MILLIS, sent.size()));
+            loop.schedule(this::check, Math.max(INTERVAL_MILLIS, checked.size()));
         }
     }
 
     private void check() {
         isScheduled = false;
-        sent.replaceAll(this::sendIfChanged);
+        Set<Long> due = active.read(sent::keySet);
+        due.removeIf(queue -> !sent.containsKey(queue));
+        for (long queue : due) {
+            sent.put(queue, sendIfChanged(queue, sent.get(queue)));
+        }
+        for (long queue : checked) {
+            if (!due.contains(queue) && sent.containsKey(queue)) {
+                sent.put(queue, Unpooled.EMPTY_BUFFER);
+            }
+        }
+        checked = due;
         outbox.wake(); // The end of the round reports an alarm that has begun since.
         schedule();
     }

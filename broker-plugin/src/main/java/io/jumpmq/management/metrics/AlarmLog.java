@@ -1,5 +1,6 @@
 package io.jumpmq.management.metrics;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.management.api.NodeResources;
 import io.jumpmq.management.node.Node;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,9 +51,10 @@ public final class AlarmLog implements AutoCloseable {
     }
 
     private void review() {
-        node.broker().queues().reviewConsumers();
+        Stream<QueueRecord> reviewed =
+                node.broker().queues().reviewConsumers().stream().filter(queue -> !queue.isHolding());
         stuck.report(
-                StuckQueue.all(node, node.broker().catalog().vhosts(), StuckQueue::hasStuckKeys),
+                StuckQueue.among(node, reviewed, StuckQueue::hasStuckKeys),
                 node.clock().nowMillis());
     }
 

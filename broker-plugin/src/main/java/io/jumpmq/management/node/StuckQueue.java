@@ -22,9 +22,12 @@ public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMil
 
     /** The queues that pass a test: those that are stuck longest first, then the oldest queues. */
     public static Stream<StuckQueue> all(Node node, Collection<VirtualHost> vhosts, Predicate<StuckQueue> test) {
-        return vhosts.stream()
-                .flatMap(VirtualHost::ordinaryQueues)
-                .flatMap(queue -> of(node, queue).stream())
+        return among(node, vhosts.stream().flatMap(VirtualHost::ordinaryQueues), test);
+    }
+
+    /** As {@link #all}, for the given queues. */
+    public static Stream<StuckQueue> among(Node node, Stream<QueueRecord> queues, Predicate<StuckQueue> test) {
+        return queues.flatMap(queue -> of(node, queue).stream())
                 .filter(test)
                 .sorted(Comparator.comparingLong((StuckQueue one) -> one.figures.oldestSinceMillis())
                         .thenComparingLong(one -> one.queue.id()));

@@ -3,28 +3,27 @@ package io.jumpmq.management.stats;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How fast numbers grow: from two samples of each, some seconds apart. What a sample does not see any more is forgotten
- * with it. One thread samples, any reads.
+ * How fast numbers grow: from two samples of each, some seconds apart. Numbers that a sample leaves out count as
+ * unchanged. One thread samples, any reads.
  */
 final class Rates {
-    /** The rates of what was sampled once. */
+    /** The rates of what was sampled once, or is idle. */
     private static final double[] STILL = {};
 
     private final Map<Object, Series> series = new ConcurrentHashMap<>();
-    private long sampledMillis;
+    private volatile long sampledMillis;
 
     private static final class Series {
         private final long[] values;
-        private final double[] perSecond;
+        private volatile double[] perSecond;
         private final long changedMillis;
 
         /** The last sample that found these values. */
-        private volatile Sample seen;
+        private Sample seen;
 
         Series(long[] values, double[] perSecond, Sample seen) {
             this.values = values;
@@ -32,11 +31,11 @@ final class Rates {
             this.changedMillis = seen.atMillis;
             this.seen = seen;
         }
+    }
 
-        /** Whether a later sample found the same. */
-        boolean isIdle() {
-            return changedMillis < seen.atMillis;
-        }
+    /** Whether a sample was taken after the one that found the last change. */
+    private boolean isIdle(Series one) {
+        return one.changedMillis < sampledMillis;
     }
 
     /** A sample in the making. */
@@ -62,6 +61,7 @@ final class Rates {
             Series before = series.get(key);
             if (before != null && Arrays.equals(before.values, values)) {
                 before.seen = this;
+                before.perSecond = STILL;
                 return;
             }
             double[] perSecond = STILL;
@@ -74,9 +74,17 @@ final class Rates {
             series.put(key, new Series(values, perSecond, this));
         }
 
-        /** What was not counted is forgotten. */
+        /** Forgets the keys that this sample has left out, and returns them. */
+        List<Object> forgetOthers() {
+            List<Object> others = series.entrySet().stream()
+                    .filter(entry -> entry.getValue().seen != this)
+                    .map(Map.Entry::getKey)
+                    .toList();
+            others.forEach(series::remove);
+            return others;
+        }
+
         void done() {
-            series.values().removeIf(one -> one.seen != this);
             sampledMillis = atMillis;
         }
     }
@@ -86,21 +94,21 @@ final class Rates {
         return new Sample(nowMillis);
     }
 
-    /** Of all that the last sample has counted. */
-    Set<Object> keys() {
-        return series.keySet();
+    void forget(Object key) {
+        series.remove(key);
     }
 
     /** How fast one number of something grew, per second; 0 when there were no two samples yet. */
     double of(Object key, int index) {
         Series known = series.get(key);
-        return known == null || known.isIdle() || known.perSecond.length == 0 ? 0 : known.perSecond[index];
+        double[] perSecond = known == null || isIdle(known) ? STILL : known.perSecond;
+        return perSecond.length == 0 ? 0 : perSecond[index];
     }
 
     /** Since when something's numbers are what they are, in milliseconds since 1970; null when the last two samples differ. */
     @Nullable Long idleSince(Object key) {
         Series known = series.get(key);
-        return known == null || !known.isIdle() ? null : Long.valueOf(known.changedMillis);
+        return known == null || !isIdle(known) ? null : Long.valueOf(known.changedMillis);
     }
 
     /**

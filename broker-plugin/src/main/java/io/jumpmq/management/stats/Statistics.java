@@ -6,7 +6,6 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
@@ -51,17 +50,6 @@ public final class Statistics {
     /** What is counted for the node beside that. */
     private static final List<String> DISK = List.of("disk_reads", "disk_writes");
 
-    static final List<String> QUEUE_MESSAGES = List.of(
-            "publish",
-            "get",
-            "get_no_ack",
-            "deliver",
-            "deliver_no_ack",
-            "redeliver",
-            "ack",
-            "deliver_get",
-            "get_empty");
-
     static final List<String> DEPTHS = List.of("messages", "messages_ready", "messages_unacknowledged");
     static final List<String> EXCHANGE_MESSAGES = List.of("publish_in", "publish_out");
     static final List<String> CHURN = List.of(
@@ -88,6 +76,7 @@ public final class Statistics {
     private record Key(Object what, Of side) {}
 
     private final Node node;
+    private final QueueSamples queues;
     private final Rates rates = new Rates();
     private final Histories histories = new Histories(Runtime.getRuntime().maxMemory() / HISTORIES_OF_HEAP);
     private final History messages = new History(MESSAGES.size(), SAMPLES_KEPT);
@@ -98,23 +87,18 @@ public final class Statistics {
 
     public Statistics(Node node) {
         this.node = node;
+        this.queues = new QueueSamples(node.broker().queues(), histories);
     }
 
     /** Takes a sample. By one thread at a time. */
     public void sample(long nowMillis) {
         Broker broker = node.broker();
         Rates.Sample sample = rates.sample(nowMillis);
+        queues.sample(nowMillis);
         long[] all = messages();
         long[] depth = new long[DEPTHS.size()];
         for (VirtualHost vhost : broker.catalog().vhosts()) {
-            long[] inVhost = new long[DEPTHS.size()];
-            for (QueueRecord queue : node.queues(vhost)) {
-                QueueFigures figures = queue.port().figures();
-                note(sample, nowMillis, queue, ofQueue(figures.counters()));
-                long[] ofQueue = depths(figures);
-                noteLevels(sample, nowMillis, new Key(queue.id(), Of.DEPTHS), ofQueue);
-                add(inVhost, ofQueue);
-            }
+            long[] inVhost = queues.depthsIn(vhost.name());
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 note(
                         sample,
@@ -151,7 +135,7 @@ public final class Statistics {
         long[] level = NodeStats.levels(node);
         sample.addLevels(Of.LEVELS, level);
         sample.done();
-        histories.retain(rates.keys());
+        sample.forgetOthers().forEach(histories::forget);
         messages.add(nowMillis, all);
         depths.add(nowMillis, depth);
         disk.add(nowMillis, disk(store));
@@ -228,25 +212,6 @@ public final class Statistics {
         };
     }
 
-    private static long[] ofQueue(QueueCounters counters) {
-        return new long[] {
-            counters.published(),
-            counters.got(),
-            counters.gotNoAck(),
-            counters.delivered(),
-            counters.deliveredNoAck(),
-            counters.redelivered(),
-            counters.acknowledged(),
-            counters.got() + counters.gotNoAck() + counters.delivered() + counters.deliveredNoAck(),
-            counters.getEmpty()
-        };
-    }
-
-    private static long[] depths(QueueFigures figures) {
-        return new long[] {(long) figures.ready() + figures.unacknowledged(), figures.ready(), figures.unacknowledged()
-        };
-    }
-
     private long[] churn() {
         long closed = 0;
         long opened = 0;
@@ -278,7 +243,8 @@ public final class Statistics {
 
     private long[] depths(VirtualHost vhost) {
         long[] depth = new long[DEPTHS.size()];
-        node.queues(vhost).forEach(queue -> add(depth, depths(queue.port().figures())));
+        node.queues(vhost)
+                .forEach(queue -> add(depth, QueueSamples.depths(queue.port().figures())));
         return depth;
     }
 
@@ -342,17 +308,12 @@ public final class Statistics {
 
     public void describe(
             Map<String, @Nullable Object> document, QueueRecord queue, QueueFigures figures, SampleRanges ranges) {
-        describe(document, new Key(queue.id(), Of.DEPTHS), DEPTHS, ranges.lengths(), depths(figures));
-        Map<String, @Nullable Object> stats = new LinkedHashMap<>();
-        describe(stats, queue, QUEUE_MESSAGES, ranges.messages(), ofQueue(figures.counters()));
-        document.put("message_stats", stats);
+        queues.describe(document, queue, figures, ranges);
     }
 
     /** Since when nothing has come into a queue, left it or changed its place there; null while something does. */
     public @Nullable Long idleSince(QueueRecord queue) {
-        Long counts = rates.idleSince(queue);
-        Long depth = rates.idleSince(new Key(queue.id(), Of.DEPTHS));
-        return counts == null || depth == null ? null : Long.valueOf(Math.max(counts, depth));
+        return queues.idleSince(queue);
     }
 
     /** Since when a channel has neither published nor got nor acknowledged anything; null while it does. */

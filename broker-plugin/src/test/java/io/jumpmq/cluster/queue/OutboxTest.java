@@ -215,19 +215,28 @@ class OutboxTest {
     void watchedStatisticsAreSentOnlyWhenTheyChange() {
         long queue = declare();
         QueuePort port = node.vhost().requireQueue("q").port();
-        WatchedFigures figures = new WatchedFigures(loop, outbox, id -> port.figures());
+        List<Long> visited = new ArrayList<>();
+        WatchedFigures figures =
+                new WatchedFigures(loop, outbox, node.broker().queues().activity(), id -> {
+                    visited.add(id);
+                    return port.figures();
+                });
         inRound(() -> {
             outbox.open(new TestLane(RECEIVER, 100));
             figures.watch(queue);
         });
-        node.advance(5_000);
         assertThat(sent).hasSize(1);
+        node.advance(5_000);
+        sent.clear();
+        visited.clear();
+        node.advance(5_000);
+        assertThat(visited).as("an idle queue is not visited").isEmpty();
 
         Message message =
                 new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
         inRound(() -> port.publish(loop, message));
         node.advance(5_000);
-        assertThat(sent).hasSize(2);
+        assertThat(sent).hasSize(1);
     }
 
     /** The origin has reported the order as failed, so the node must not apply it after a restart. */

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.Set;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What single objects were is told as it was, and takes no more memory than it may. */
 class HistoriesTest {
-    private static final long START = 1_700_000_000_000L;
+    private static final long START = 1_700_000_040_000L;
     private static final int STEP = 5_000;
 
     private static SampleRange range(String age, String increment) {
@@ -72,6 +72,32 @@ class HistoriesTest {
     }
 
     @Test
+    void anObjectThatIsNoLongerSampledKeepsItsLastValue() {
+        Histories histories = new Histories(1 << 20);
+        histories.add("q", START, 5);
+        histories.add("q", START + STEP, 6);
+        histories.add("other", START + 24 * STEP, 0);
+
+        assertThat(samples(histories, "q", range("120", "60"))).containsExactly(6L, 6L, 5L);
+        assertThat(samples(histories, "q", range("3600", "60"))).containsExactly(6L, 6L, 5L);
+    }
+
+    @Test
+    void aBusyObjectKeepsAnHourByTheMinuteAndNoMore() {
+        Histories histories = new Histories(1 << 20);
+        for (int i = 0; i <= 3 * 720; i++) {
+            histories.add("q", START + (long) i * STEP, i);
+        }
+
+        assertThat(samples(histories, "q", range("3600", "60")))
+                .isEqualTo(LongStream.rangeClosed(0, 60)
+                        .map(i -> 3 * 720 - 12 * i)
+                        .boxed()
+                        .toList());
+        assertThat(histories.bytes()).isLessThan(230 * 2 * Long.BYTES);
+    }
+
+    @Test
     void randomHistoriesAreToldAsTheyWere() {
         for (long seed = 0; seed < 200; seed++) {
             Random random = new Random(seed);
@@ -95,7 +121,7 @@ class HistoriesTest {
 
     @Test
     void memoryIsBounded() {
-        int max = 100_000;
+        int max = 25_000;
         Histories histories = new Histories(max);
         for (int i = 0; i < 1000; i++) {
             for (int key = 0; key < 1000; key++) {
@@ -105,7 +131,7 @@ class HistoriesTest {
         }
         assertThat(samples3(histories, 0)).as("who came first goes on").isNotEmpty();
         assertThat(samples3(histories, 999)).as("who came last has no room").isEmpty();
-        histories.retain(Set.of(0));
+        histories.forget(1);
         histories.add(999, START + 1000L * STEP, 1, 2, 3);
         assertThat(samples3(histories, 999)).as("there is room again").containsExactly(1L);
     }

@@ -28,11 +28,10 @@ class RatesTest {
     void whatASampleHasNotSeenIsForgotten() {
         sample(1_000, 10);
         sample(6_000, 10);
-        assertThat(rates.keys()).containsExactly(CHANNEL);
 
-        rates.sample(6_000).done();
+        assertThat(rates.sample(11_000).forgetOthers()).containsExactly(CHANNEL);
 
-        assertThat(rates.keys()).isEmpty();
+        assertThat(rates.idleSince(CHANNEL)).isNull();
     }
 
     @Test

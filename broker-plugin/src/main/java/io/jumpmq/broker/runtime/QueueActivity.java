@@ -1,0 +1,79 @@
+package io.jumpmq.broker.runtime;
+
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * A journal of the local queues that have worked, started or ended, so that periodic tasks can skip the idle ones. It
+ * holds store ids, and has a fixed size: a reader that falls behind it visits all queues. Any thread.
+ */
+public final class QueueActivity {
+    /** The entry of a queue that has none yet. */
+    public static final long NO_ENTRY = -1;
+
+    static final int CAPACITY = 16_384;
+
+    private final long[] ids = new long[CAPACITY];
+
+    /** The number of the next entry. */
+    private long end;
+
+    /** No reader has seen the entries from this one on. */
+    private volatile long unread;
+
+    /**
+     * Notes a queue's work, and returns the entry that stands for it. Between two reads, only a queue's first call takes
+     * a lock.
+     *
+     * @param lastEntry what the queue's previous call returned
+     */
+    public long note(long storeId, long lastEntry) {
+        return lastEntry >= unread ? lastEntry : add(storeId);
+    }
+
+    synchronized long add(long storeId) {
+        ids[(int) (end % CAPACITY)] = storeId;
+        return end++;
+    }
+
+    public Reader newReader() {
+        return new Reader();
+    }
+
+    /** One task's place in the journal. */
+    public final class Reader {
+        // Where the journal ended at the last two reads.
+        private long beforeLast = Long.MIN_VALUE;
+        private long last = Long.MIN_VALUE;
+
+        private Reader() {}
+
+        /**
+         * Returns the queues that were noted since the read before the last. Each is returned twice, because a queue's
+         * loop publishes its values without a memory barrier, and so the first visit may see older ones.
+         *
+         * @param all supplies the result of the first two reads, and of those that have missed entries
+         */
+        public Set<Long> read(Supplier<? extends Collection<Long>> all) {
+            long[] noted;
+            boolean isComplete;
+            synchronized (QueueActivity.this) {
+                isComplete = beforeLast >= end - CAPACITY;
+                noted = new long[isComplete ? (int) (end - beforeLast) : 0];
+                for (int i = 0; i < noted.length; i++) {
+                    noted[i] = ids[(int) ((beforeLast + i) % CAPACITY)];
+                }
+                beforeLast = last;
+                last = end;
+                unread = end;
+            }
+            Set<Long> queues = isComplete ? new LinkedHashSet<>() : new LinkedHashSet<>(all.get());
+            for (long id : noted) {
+                queues.add(id);
+            }
+            return queues;
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package io.jumpmq.management.stats;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.runtime.QueueActivity;
+import io.jumpmq.broker.runtime.QueueRegistry;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The rates and histories of the queues that run on this node. A sample visits only active queues. One thread samples, any reads. */
+final class QueueSamples {
+    private static final List<String> MESSAGES = List.of(
+            "publish",
+            "get",
+            "get_no_ack",
+            "deliver",
+            "deliver_no_ack",
+            "redeliver",
+            "ack",
+            "deliver_get",
+            "get_empty");
+
+    /** The key of a queue's depths. The key of its counters is its record. */
+    private record DepthsOf(QueueRecord queue) {}
+
+    /** A queue's share of its virtual host's depths. */
+    private record Share(DepthsOf key, long ready, long unacknowledged) {}
+
+    private final QueueRegistry queues;
+    private final QueueActivity.Reader active;
+    private final Histories histories;
+    private final Rates rates = new Rates();
+
+    /** By store id. */
+    private final Map<Long, Share> shares = new HashMap<>();
+
+    /** The sums of the shares, for the virtual hosts that have messages. */
+    private final Map<String, long[]> byVhost = new HashMap<>();
+
+    QueueSamples(QueueRegistry queues, Histories histories) {
+        this.queues = queues;
+        this.active = queues.activity().newReader();
+        this.histories = histories;
+    }
+
+    /** Takes a sample, and returns how many queues it has visited. */
+    int sample(long nowMillis) {
+        Rates.Sample sample = rates.sample(nowMillis);
+        Set<Long> due = active.read(this::allIds);
+        for (long id : due) {
+            QueueRecord queue = queues.localRecord(id);
+            QueueLeader leader = queues.localQueue(id);
+            if (queue == null || leader == null) {
+                forget(id);
+            } else if (!queue.isHolding()) {
+                add(sample, nowMillis, id, queue, leader.figures());
+            }
+        }
+        sample.done();
+        return due.size();
+    }
+
+    private Set<Long> allIds() {
+        Set<Long> all = new HashSet<>(shares.keySet());
+        all.addAll(queues.localIds());
+        return all;
+    }
+
+    private void add(Rates.Sample sample, long nowMillis, long id, QueueRecord queue, QueueFigures figures) {
+        Share before = shares.get(id);
+        DepthsOf key = before == null ? new DepthsOf(queue) : before.key;
+        Share share = new Share(key, figures.ready(), figures.unacknowledged());
+        shares.put(id, share);
+        count(share, 1);
+        if (before != null) {
+            count(before, -1);
+        }
+        long[] counters = counters(figures.counters());
+        sample.add(queue, counters);
+        histories.add(queue, nowMillis, counters);
+        long[] depths = depths(figures);
+        sample.addLevels(key, depths);
+        histories.add(key, nowMillis, depths);
+    }
+
+    private void forget(long id) {
+        Share share = shares.remove(id);
+        if (share != null) {
+            count(share, -1);
+            for (Object key : List.of(share.key, share.key.queue)) {
+                rates.forget(key);
+                histories.forget(key);
+            }
+        }
+    }
+
+    private void count(Share share, int sign) {
+        String vhost = share.key.queue.vhost();
+        long[] sum = depthsIn(vhost);
+        sum[0] += sign * (share.ready + share.unacknowledged);
+        sum[1] += sign * share.ready;
+        sum[2] += sign * share.unacknowledged;
+        if (sum[0] == 0) {
+            byVhost.remove(vhost);
+        } else {
+            byVhost.put(vhost, sum);
+        }
+    }
+
+    /** A virtual host's depths at the last sample. On the sampling thread. */
+    long[] depthsIn(String vhost) {
+        long[] sum = byVhost.get(vhost);
+        return sum == null ? new long[Statistics.DEPTHS.size()] : Arrays.copyOf(sum, sum.length);
+    }
+
+    static long[] depths(QueueFigures figures) {
+        return new long[] {(long) figures.ready() + figures.unacknowledged(), figures.ready(), figures.unacknowledged()
+        };
+    }
+
+    private static long[] counters(QueueCounters counters) {
+        return new long[] {
+            counters.published(),
+            counters.got(),
+            counters.gotNoAck(),
+            counters.delivered(),
+            counters.deliveredNoAck(),
+            counters.redelivered(),
+            counters.acknowledged(),
+            counters.got() + counters.gotNoAck() + counters.delivered() + counters.deliveredNoAck(),
+            counters.getEmpty()
+        };
+    }
+
+    void describe(
+            Map<String, @Nullable Object> document, QueueRecord queue, QueueFigures figures, SampleRanges ranges) {
+        DepthsOf key = new DepthsOf(queue);
+        rates.describe(document, key, Statistics.DEPTHS, depths(figures));
+        histories.describe(document, key, Statistics.DEPTHS, ranges.lengths());
+        Map<String, @Nullable Object> stats = new LinkedHashMap<>();
+        rates.describe(stats, queue, MESSAGES, counters(figures.counters()));
+        histories.describe(stats, queue, MESSAGES, ranges.messages());
+        document.put("message_stats", stats);
+    }
+
+    @Nullable Long idleSince(QueueRecord queue) {
+        Long counts = rates.idleSince(queue);
+        Long depth = rates.idleSince(new DepthsOf(queue));
+        return counts == null || depth == null ? null : Long.valueOf(Math.max(counts, depth));
+    }
+}
