@@ -1,35 +1,32 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DeliverCallback;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 
 /** Consumes from the elastic queue "jobs" until it is stopped. The event "broken" always fails. */
 public class Work {
-    private static final Map<String, Object> QUEUE_ARGUMENTS = Map.ofEntries(
-            Map.entry("x-elastic", true),
-            Map.entry("x-delayed-retry-type", "all"),
-            Map.entry("x-delayed-retry-min", 500),
-            Map.entry("x-delivery-limit", 2),
-            Map.entry("x-on-delivery-limit", "pause"));
-
     public static void main(String[] args) throws Exception {
-        if (args.length != 1) {
-            System.err.println("usage: Work.java NAME");
+        if (args.length < 1 || args.length > 2) {
+            System.err.println("usage: Work.java NAME [MILLISECONDS_PER_MESSAGE]");
             System.exit(1);
         }
         String name = args[0];
+        long workNanos = args.length == 2 ? MILLISECONDS.toNanos(Long.parseLong(args[1])) : 0;
 
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(System.getenv().getOrDefault("AMQP_URI", "amqp://localhost"));
         Channel channel = factory.newConnection().createChannel();
         channel.exchangeDeclare("jobs", "fanout", /* durable= */ true);
-        channel.queueDeclare("jobs", /* durable= */ true, false, false, QUEUE_ARGUMENTS);
+        channel.queueDeclare("jobs", /* durable= */ true, false, false, Map.of("x-queue-type", "elastic"));
         channel.queueBind("jobs", "jobs", "");
         channel.basicQos(20);
 
         DeliverCallback process = (consumerTag, delivery) -> {
+            LockSupport.parkNanos(workNanos);
             String customer = delivery.getEnvelope().getRoutingKey();
             String event = new String(delivery.getBody(), UTF_8);
             long tag = delivery.getEnvelope().getDeliveryTag();

@@ -1,16 +1,19 @@
 """Consumes from the elastic queue "jobs" until it is stopped. The event "broken" always fails."""
 import os
 import sys
+import time
 
 import pika
 
-if len(sys.argv) != 2:
-    sys.exit("usage: work.py NAME")
+if len(sys.argv) not in (2, 3):
+    sys.exit("usage: work.py NAME [MILLISECONDS_PER_MESSAGE]")
 name = sys.argv[1]
+work_seconds = int(sys.argv[2]) / 1000 if len(sys.argv) == 3 else 0
 
 
 def process(channel, delivery, _properties, body):
-    event = body.decode()
+    time.sleep(work_seconds)
+    event = body.decode(errors="replace")
     if event == "broken":
         print(f"{name}: {delivery.routing_key} failed", flush=True)
         channel.basic_reject(delivery.delivery_tag, requeue=True)
@@ -23,13 +26,7 @@ uri = os.environ.get("AMQP_URI", "amqp://localhost")
 with pika.BlockingConnection(pika.URLParameters(uri)) as connection:
     channel = connection.channel()
     channel.exchange_declare("jobs", "fanout", durable=True)
-    channel.queue_declare("jobs", durable=True, arguments={
-        "x-elastic": True,
-        "x-delayed-retry-type": "all",
-        "x-delayed-retry-min": 500,
-        "x-delivery-limit": 2,
-        "x-on-delivery-limit": "pause",
-    })
+    channel.queue_declare("jobs", durable=True, arguments={"x-queue-type": "elastic"})
     channel.queue_bind("jobs", "jobs", "")
     channel.basic_qos(prefetch_count=20)
     channel.basic_consume("jobs", process, arguments={"x-member-id": name})
