@@ -54,7 +54,7 @@ final class AuthorizationDetails {
                 parts.getOrDefault("vhost", "*") + "/" + resource + "/" + parts.getOrDefault("routing-key", "*"));
     }
 
-    /** A JSON value that is one text, or the texts of a list. */
+    /** The strings of a JSON value that is either one string or a list. */
     static Stream<String> texts(@Nullable Object value) {
         Stream<?> values = value instanceof List<?> list ? list.stream() : Stream.ofNullable(value);
         return values.filter(String.class::isInstance).map(String.class::cast);

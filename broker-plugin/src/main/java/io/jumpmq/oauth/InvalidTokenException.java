@@ -12,7 +12,7 @@ final class InvalidTokenException extends RuntimeException {
         super(reason, null, false, false);
     }
 
-    /** A value from a token, which its sender chose, on one short line. */
+    /** Quotes an untrusted value from a token for the log, as one short line. */
     static String quoted(@Nullable Object value) {
         String text = String.valueOf(value);
         return "'" + TextFile.visible(text.length() > SHOWN ? text.substring(0, SHOWN) + "…" : text) + "'";

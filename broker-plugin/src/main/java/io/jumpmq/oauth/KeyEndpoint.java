@@ -26,7 +26,10 @@ import javax.net.ssl.SSLContext;
 
 /** The URL where a provider publishes its keys, or the OpenID Connect discovery document that names that URL. */
 public final class KeyEndpoint {
-    /** Of one document, with its redirects. Discovery and keys together stay within the default handshake timeout. */
+    /**
+     * The timeout for one document, including redirects. Discovery and the key fetch together stay within the default
+     * handshake timeout.
+     */
     private static final long TIMEOUT_SECONDS = 4;
 
     private static final int MAX_BYTES = 1 << 20;
@@ -148,7 +151,7 @@ public final class KeyEndpoint {
         try {
             return JSON.readTree(body);
         } catch (IOException e) {
-            return JSON.missingNode(); // The reader says what it expected.
+            return JSON.missingNode(); // The caller then reports which field it expected.
         }
     }
 

@@ -103,7 +103,7 @@ public final class Provider {
                         threads);
     }
 
-    /** A URL without its trailing slash. */
+    /** Removes a URL's trailing slash. */
     static String base(String url) {
         return url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
     }

@@ -36,7 +36,7 @@ public final class PublishedKeys {
     private CompletableFuture<?> fetch = CompletableFuture.completedFuture(null);
     private long fetchedAtMillis;
 
-    /** An empty cache. */
+    /** Creates an empty cache. */
     public PublishedKeys(KeyEndpoint endpoint, Clock clock) {
         this.endpoint = endpoint;
         this.clock = clock;

@@ -35,7 +35,7 @@ public record ResourceServer(
         Map<String, String> aliases,
         List<String> nameClaims,
         Provider provider) {
-    /** The second is in Keycloak's requesting party tokens. */
+    /** The second claim appears in Keycloak's requesting party tokens. */
     private static final List<String> STANDARD_SCOPE_CLAIMS = List.of("scope", "authorization.permissions.scopes");
 
     private static final Pattern UNESCAPED_DOT = Pattern.compile("(?<!\\\\)\\.");
@@ -102,7 +102,7 @@ public record ResourceServer(
                 : listed(claim);
     }
 
-    /** The words of a text, or the texts of a list. */
+    /** Splits a string at spaces, or returns the strings of a list. */
     static Stream<String> listed(@Nullable Object claim) {
         return claim instanceof String text ? words(text) : AuthorizationDetails.texts(claim);
     }

@@ -96,7 +96,7 @@ public final class TokenBackend implements Backend.Tokens {
         return candidates.get(0);
     }
 
-    /** When a token that is valid now expires. */
+    /** Checks that the token is valid now, and returns its expiry time. */
     private long expiry(Claims claims, ResourceServer server) {
         Instant now = clock.instant();
         Instant start = claims.time("nbf");

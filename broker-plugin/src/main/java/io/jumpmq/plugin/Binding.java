@@ -3,13 +3,16 @@ package io.jumpmq.plugin;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One binding of an exchange. Two are equal when destination, key and arguments are. */
+/** One binding of an exchange. Two bindings are equal if their destinations, keys and arguments are equal. */
 public interface Binding {
     Destination destination();
 
-    /** At most 255 bytes in UTF-8. */
+    /** The binding key, at most 255 bytes in UTF-8. */
     String key();
 
-    /** In their order. Made from what the client sent at each call: to be kept rather than asked for at each message. */
+    /**
+     * The arguments, in the client's order. Each call decodes them again, so keep the result instead of calling this
+     * for each message.
+     */
     Map<String, @Nullable Object> arguments();
 }

@@ -1,12 +1,12 @@
 package io.jumpmq.plugin;
 
 /**
- * Where a binding leads: a queue or another exchange. To be compared with {@code equals}: a queue that was deleted and
- * declared anew is another destination of the same name.
+ * The target of a binding: a queue or another exchange. Compare destinations with {@code equals}, not by name: a queue
+ * that is deleted and declared again is a different destination.
  */
 public interface Destination {
     String name();
 
-    /** Whether it is a queue; else it is an exchange. */
+    /** True for a queue, false for an exchange. */
     boolean isQueue();
 }

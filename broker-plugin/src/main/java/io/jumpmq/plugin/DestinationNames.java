@@ -1,14 +1,16 @@
 package io.jumpmq.plugin;
 
-/** How destinations are written in a state that is kept: objects do not outlive the process, names do. */
+/**
+ * Converts destinations to and from text for a router's snapshot, because destination objects do not survive a restart.
+ */
 public interface DestinationNames {
-    /** A text that stands for this destination, whatever its kind. */
+    /** Returns a text that identifies this queue or exchange. */
     String write(Destination destination);
 
     /**
-     * The destination that was written so.
+     * Returns the destination for a text that {@link #write} returned.
      *
-     * @throws IllegalArgumentException when nothing can have been written so
+     * @throws IllegalArgumentException if {@link #write} cannot have produced the text
      */
     Destination read(String text);
 }

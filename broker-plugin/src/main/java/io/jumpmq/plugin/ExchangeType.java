@@ -1,21 +1,22 @@
 package io.jumpmq.plugin;
 
 /**
- * A type of exchange, found by {@link java.util.ServiceLoader}: it needs a public constructor without parameters, and its
- * name in {@code META-INF/services/io.jumpmq.plugin.ExchangeType}.
+ * An exchange type, found by {@link java.util.ServiceLoader}. An implementation needs a public constructor without
+ * parameters, and its class name in {@code META-INF/services/io.jumpmq.plugin.ExchangeType}.
  */
 public interface ExchangeType {
-    /** As clients ask for it; by custom it begins with {@code x-}. Always the same. */
+    /** The type name that clients declare. By convention it begins with {@code x-}. It must never change. */
     String name();
 
-    /** In a few words, for people. */
+    /** A short description for operators. */
     String description();
 
     /**
-     * The router of an exchange without bindings. Also called to see whether an exchange can be made, and for copies on which
-     * changes are tried: many more routers may be created than there are exchanges, and they just become garbage.
+     * Creates the router for an exchange without bindings. The broker also calls this to validate a declaration and to
+     * try changes on a copy, so it may create many more routers than there are exchanges. It discards them without
+     * notice.
      *
-     * @throws RefusedException when the arguments make no sense to this type
+     * @throws RefusedException if the arguments are invalid for this type
      */
     Router create(NewExchange exchange);
 }

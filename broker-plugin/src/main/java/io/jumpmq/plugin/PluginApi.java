@@ -1,11 +1,14 @@
 package io.jumpmq.plugin;
 
-/** Which version of this API a server has, and how a jar says for which one it was built. */
+/**
+ * The version of the plugin API, and the manifest attribute with which a jar declares the version that it was built
+ * for.
+ */
 public final class PluginApi {
-    /** Another one where a plugin that was built before would not work any more. */
+    /** Changes only when existing plugins would stop working. */
     public static final int VERSION = 1;
 
-    /** The attribute of a jar's manifest that has the version for which the jar was built. */
+    /** The manifest attribute that holds the API version for which a jar was built. */
     public static final String MANIFEST_ATTRIBUTE = "JumpMQ-Plugin-Api";
 
     private PluginApi() {}

@@ -4,23 +4,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What routing may look at of a message. All but the routing key is decoded when it is asked for, each time: a router asks
- * once, and only for what it needs.
+ * The parts of a message that a router can read. Everything except the routing key is decoded on each call, so a router
+ * should read only the values that it needs, and each only once.
  */
 public interface PublishedMessage {
-    /** The message's own routing key in UTF-8, whatever other keys its CC header adds. Nobody may write to the array. */
+    /** The message's own routing key in UTF-8, not a key from its CC header. The array must not be modified. */
     byte[] routingKey();
 
-    /** A header's value; null when it is void, or not there. */
+    /** A header's value; null if it is void or missing. */
     @Nullable Object header(String name);
 
-    /** All headers in their order. */
+    /** All headers, in the publisher's order. */
     Map<String, @Nullable Object> headers();
 
     @Nullable String messageId();
 
     @Nullable String correlationId();
 
-    /** When it was made, as its publisher says: in seconds since 1970. */
+    /** The message's timestamp property, in seconds since 1970. */
     @Nullable Long timestamp();
 }

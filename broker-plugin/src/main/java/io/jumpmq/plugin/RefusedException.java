@@ -1,13 +1,13 @@
 package io.jumpmq.plugin;
 
-/** What a client asks for makes no sense to a type of exchange; the client is told why. */
+/** An exchange type refuses a client's request as invalid. The client receives the reason. */
 public class RefusedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * A refusal: PRECONDITION_FAILED (406) for a client of AMQP, 400 for one of HTTP.
+     * Creates a refusal. An AMQP client receives PRECONDITION_FAILED (406), and an HTTP client receives 400.
      *
-     * @param reason names the thing and the rule
+     * @param reason names the invalid value and the rule that it violates
      */
     public RefusedException(String reason) {
         super(reason, null, false, false);

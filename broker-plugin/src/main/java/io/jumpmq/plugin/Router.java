@@ -3,50 +3,57 @@ package io.jumpmq.plugin;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The bindings of one exchange, and the way of messages through it. {@link io.jumpmq.plugin} says which threads call what. */
+/**
+ * Holds the bindings of one exchange and routes its messages. {@link io.jumpmq.plugin} describes which threads call
+ * each method.
+ */
 public interface Router {
     /**
-     * Whether a binding can be made, before it is. Changes nothing.
+     * Checks a binding before it is added. Must not change any state.
      *
-     * @throws RefusedException when not
+     * @throws RefusedException if the binding is invalid
      */
     default void validate(Binding binding) {}
 
-    /** Makes a binding that is not there yet. What {@link #validate} has let pass must succeed. */
+    /** Adds a new binding. Must succeed for every binding that {@link #validate} has accepted. */
     void bind(Binding binding);
 
-    /** Takes a binding away that is there: a client wants it, or its destination goes. Must succeed. */
+    /** Removes an existing binding, because a client unbinds it or its destination is deleted. Must succeed. */
     void unbind(Binding binding);
 
     /**
-     * Adds where a message goes. Any thread.
+     * Passes a message's destinations to {@code found}. Any thread may call this.
      *
-     * @param routingKey the message's own, or one of those that its CC and BCC headers add: it is asked for each of them
-     * @param found takes destinations; giving it one twice makes no difference
+     * @param routingKey the message's own key, or one from its CC and BCC headers; the broker calls this once for each
+     *     key
+     * @param found accepts the destinations, and ignores duplicates
      */
     void route(PublishedMessage message, byte[] routingKey, Consumer<Destination> found);
 
     /**
-     * Whether the answer for a routing key may be used again for the next messages, without asking, until a binding changes:
-     * true makes routing cheap. Not for a type that looks at more than the key, or wants to see every message. Always the same.
+     * Whether the broker may cache the destinations of a routing key until a binding changes, which makes routing
+     * cheaper. Return false if the type routes by more than the key, or must see every message. The result must never
+     * change.
      */
     default boolean mayRepeat() {
         return false;
     }
 
     /**
-     * Its state, if its bindings in the order in which they were made do not tell it; null if they do.
+     * Returns the router's state, or null if replaying its bindings in their original order restores it.
      *
-     * <p>It is kept as it is, and may be read by later versions of the plugin: it should begin with a version of its own.
+     * <p>The broker stores the bytes unchanged, and a later version of the plugin may read them, so they should begin
+     * with a format version.
      */
     default byte @Nullable [] snapshot(DestinationNames names) {
         return null;
     }
 
     /**
-     * Takes on a state in the place of what it has. All bindings that it comes from, and no others, have been made before.
+     * Replaces the router's state with a snapshot. The broker has already added exactly the bindings that the snapshot
+     * was taken with.
      *
-     * @throws IllegalArgumentException when it is none that it knows
+     * @throws IllegalArgumentException if the router cannot read the snapshot
      */
     default void restore(byte[] snapshot, DestinationNames names) {
         throw new IllegalArgumentException("this type of exchange has no state but its bindings");

@@ -18,7 +18,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decides who a client is, by SASL. */
+/** Authenticates clients with SASL mechanisms. */
 public final class Authenticator {
     private final Function<String, @Nullable User> users;
     private final Set<String> loopbackUsers;
@@ -27,10 +27,10 @@ public final class Authenticator {
     private final List<Backend> backends;
 
     /**
-     * An authenticator of the users that {@code users} finds by name.
+     * Creates an authenticator for the internal users, which {@code users} looks up by name.
      *
-     * @param loopbackUsers who may log in from this machine only, whatever address it is reached by
-     * @param guard told of what fails
+     * @param loopbackUsers the users who may log in only from this machine, through any of its addresses
+     * @param guard counts failed logins and throttles further attempts
      */
     public Authenticator(
             Function<String, @Nullable User> users,
@@ -53,12 +53,12 @@ public final class Authenticator {
         this.guard = guard;
     }
 
-    /** The same with other backends, which are tried in order until one admits the client. */
+    /** Returns a copy with other backends, which are tried in order until one admits the client. */
     public Authenticator using(List<Backend> others) {
         return new Authenticator(users, loopbackUsers, mechanisms, guard, others);
     }
 
-    /** How a client may log in. */
+    /** The mechanisms that are offered to this client. */
     public List<Mechanism> offeredTo(Peer peer) {
         return mechanisms.offeredTo(peer);
     }
@@ -69,10 +69,10 @@ public final class Authenticator {
     }
 
     /**
-     * What came of a login: a user, or why not.
+     * The result of a login: a user, or the reason for the refusal.
      *
-     * @param reason in words for the log that hold no secret
-     * @param throttled whether the password was not even looked at, because too many were wrong
+     * @param reason a text for the log, which contains no secret
+     * @param throttled whether the password was not checked because too many logins had failed
      */
     public record Outcome(@Nullable Principal user, String reason, boolean throttled) {
         public static Outcome of(Principal user) {
@@ -83,7 +83,7 @@ public final class Authenticator {
             return new Outcome(null, reason, false);
         }
 
-        /** After this refusal, the outcome of the next backend. */
+        /** Combines this refusal with the outcome of the next backend. */
         private Outcome then(Outcome next) {
             return next.user != null || reason.isEmpty()
                     ? next
@@ -91,7 +91,10 @@ public final class Authenticator {
         }
     }
 
-    /** Checks a response, by any mechanism that there is. The result is complete at once, unless a token has to be verified. */
+    /**
+     * Checks a SASL response, whether or not its mechanism is offered to clients. The result completes at once, unless
+     * a token has to be verified.
+     */
     public CompletableFuture<Outcome> authenticate(Mechanism mechanism, byte[] response, Peer peer) {
         return switch (mechanism) {
             case PLAIN -> byPassword(plain(response), peer);
@@ -101,7 +104,7 @@ public final class Authenticator {
         };
     }
 
-    /** Checks a token alone. Tokens cannot be guessed, so their failures are not throttled. */
+    /** Checks a token without a user name. Tokens cannot be guessed, so their failures are not throttled. */
     public CompletableFuture<Outcome> byToken(byte[] token, Peer peer) {
         for (Backend backend : backends) {
             if (backend instanceof Backend.Tokens tokens) {
@@ -166,7 +169,7 @@ public final class Authenticator {
         return Outcome.of(user);
     }
 
-    /** Looks at a login only if not too many have failed. */
+    /** Attempts the login unless this user and address are throttled. */
     private Outcome guarded(String name, Peer peer, Supplier<Outcome> login) {
         InetAddress address = peer.address();
         if (!guard.admits(address, name)) {
@@ -179,7 +182,7 @@ public final class Authenticator {
         return login.get();
     }
 
-    /** A login has failed only when all backends have refused it. */
+    /** Counts a failed login. A login has failed only when all backends have refused it. */
     private Outcome counted(String name, Peer peer, Outcome outcome) {
         if (outcome.user == null && !outcome.throttled) {
             guard.failed(peer.address(), name);
@@ -187,7 +190,7 @@ public final class Authenticator {
         return outcome;
     }
 
-    /** [authorisation id] NUL name NUL password. */
+    /** Parses a PLAIN response: [authorisation id] NUL name NUL password. */
     private static @Nullable Credentials plain(byte[] response) {
         int first = indexOfNul(response, 0);
         int second = first < 0 ? -1 : indexOfNul(response, first + 1);
@@ -208,7 +211,7 @@ public final class Authenticator {
         return -1;
     }
 
-    /** A field table without its length, with LOGIN and PASSWORD. */
+    /** Parses an AMQPLAIN response: a field table with LOGIN and PASSWORD, without a length prefix. */
     private static @Nullable Credentials amqplain(byte[] response) {
         ByteBuf table = Unpooled.buffer(response.length + Integer.BYTES)
                 .writeInt(response.length)

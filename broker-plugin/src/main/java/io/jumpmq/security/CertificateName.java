@@ -7,23 +7,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a client's certificate is its user's name.
+ * Selects the part of a client certificate that is used as the user name.
  *
- * @param alternative which kind of alternative name, where it is one
- * @param index which of these, from 0
+ * @param alternative the kind of subject alternative name, if that is the source
+ * @param index which alternative name of that kind, counted from 0
  */
 public record CertificateName(Source source, Alternative alternative, int index) {
     /** As in RabbitMQ. */
     public static final CertificateName DEFAULT = new CertificateName(Source.DISTINGUISHED_NAME, Alternative.DNS, 0);
 
-    /** Where in the certificate it is. */
+    /** The certificate field that holds the name. */
     public enum Source {
         DISTINGUISHED_NAME,
         COMMON_NAME,
         SUBJECT_ALTERNATIVE_NAME
     }
 
-    /** Alternative names, by their kind. */
+    /** The kinds of subject alternative name. */
     public enum Alternative {
         OTHER_NAME(0),
         EMAIL(1),
@@ -31,7 +31,7 @@ public record CertificateName(Source source, Alternative alternative, int index)
         URI(6),
         IP(7);
 
-        /** In the certificate (RFC 5280, section 4.2.1.6). */
+        /** The kind's ASN.1 tag in a certificate (RFC 5280, section 4.2.1.6). */
         private final int tag;
 
         Alternative(int tag) {
@@ -39,7 +39,7 @@ public record CertificateName(Source source, Alternative alternative, int index)
         }
     }
 
-    /** The user's name; null when the certificate has nothing there. */
+    /** The user name; null if the certificate lacks the selected field. */
     @Nullable String of(X509Certificate certificate) {
         return switch (source) {
             case DISTINGUISHED_NAME ->
@@ -66,7 +66,7 @@ public record CertificateName(Source source, Alternative alternative, int index)
         }
     }
 
-    /** An identifier, then a value in a wrapping of its own. */
+    /** Decodes an otherName, which is an object identifier followed by an explicitly tagged value. */
     private static String otherName(byte[] encoded) {
         Der value = Der.of(encoded).values().get(1);
         while (value.isConstructed()) {

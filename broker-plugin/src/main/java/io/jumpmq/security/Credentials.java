@@ -2,10 +2,10 @@ package io.jumpmq.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** A user's name, and what is said to be the password. */
+/** A user name and the password that a client supplied. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Credentials(String name, byte[] password) {
-    /** The same in words. */
+    /** Encodes the password as UTF-8. */
     public Credentials(String name, String password) {
         this(name, password.getBytes(UTF_8));
     }

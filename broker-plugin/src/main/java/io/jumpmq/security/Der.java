@@ -9,7 +9,10 @@ import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A value in ASN.1's distinguished encoding, as far as names in certificates need it. Java has read the certificate: it is sound. */
+/**
+ * A DER-encoded ASN.1 value, with just enough decoding for the names in certificates. The input is well formed, because
+ * Java has already parsed the certificate.
+ */
 record Der(int tag, ByteBuffer content) {
     private static final int CONSTRUCTED = 0x20;
     private static final int UTF8_STRING = 0x0c;
@@ -40,7 +43,7 @@ record Der(int tag, ByteBuffer content) {
         return (tag & CONSTRUCTED) != 0;
     }
 
-    /** Those that it is made of. */
+    /** The elements of a constructed value. */
     List<Der> values() {
         ByteBuffer in = content.duplicate();
         List<Der> values = new ArrayList<>();
@@ -50,7 +53,7 @@ record Der(int tag, ByteBuffer content) {
         return values;
     }
 
-    /** A string of any kind. */
+    /** Decodes any ASN.1 string type. */
     String text() {
         Charset charset = switch (tag) {
             case UTF8_STRING -> UTF_8;
@@ -61,7 +64,7 @@ record Der(int tag, ByteBuffer content) {
         return charset.decode(content.duplicate()).toString();
     }
 
-    /** An object identifier, with dots. */
+    /** Decodes an object identifier into dotted notation. */
     String identifier() {
         StringBuilder text = new StringBuilder();
         ByteBuffer in = content.duplicate();
@@ -73,7 +76,7 @@ record Der(int tag, ByteBuffer content) {
                 number = number << 7 | (next & 0x7f);
             } while (next < 0);
             if (text.isEmpty()) {
-                long first = Math.min(number / 40, 2); // The first two share a number.
+                long first = Math.min(number / 40, 2); // The first two components are encoded as one number.
                 text.append(first).append('.').append(number - 40 * first);
             } else {
                 text.append('.').append(number);

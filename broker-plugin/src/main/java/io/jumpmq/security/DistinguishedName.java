@@ -9,10 +9,10 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose certificate it is, or who has signed it, in the words of RabbitMQ: {@code CN=client,O=Example}. These are users' names, and what
- * Java makes of them differs where something is escaped.
+ * A certificate's subject or issuer in RabbitMQ's notation: {@code CN=client,O=Example}. These strings serve as user
+ * names, and Java's own notation escapes characters differently.
  *
- * @param parts from the country down to the one meant; a part has several attributes now and then
+ * @param parts from the most general, such as the country, to the most specific; a part may have several attributes
  */
 public record DistinguishedName(List<List<Attribute>> parts) {
     private static final String COMMON_NAME = "CN";
@@ -35,7 +35,7 @@ public record DistinguishedName(List<List<Attribute>> parts) {
             Map.entry("0.9.2342.19200300.100.1.25", "DC"),
             Map.entry("1.2.840.113549.1.9.1", "EMAILADDRESS"));
 
-    /** One of them, such as {@code O} and {@code Example}. */
+    /** One attribute, such as the keyword {@code O} with the value {@code Example}. */
     public record Attribute(String keyword, String value) {
         private static Attribute of(Der attribute) {
             List<Der> both = attribute.values();
@@ -49,14 +49,13 @@ public record DistinguishedName(List<List<Attribute>> parts) {
         }
     }
 
-    /** Reads one. */
     public static DistinguishedName of(X500Principal name) {
         return new DistinguishedName(Der.of(name.getEncoded()).values().stream()
                 .map(part -> part.values().stream().map(Attribute::of).toList())
                 .toList());
     }
 
-    /** The common name; null without one. Several are joined by commas. */
+    /** The common name, or null if there is none. Several common names are joined by commas. */
     @Nullable String commonName() {
         List<String> names = parts.stream()
                 .flatMap(List::stream)
@@ -84,7 +83,7 @@ public record DistinguishedName(List<List<Attribute>> parts) {
         return out.toString();
     }
 
-    /** The one meant first. */
+    /** Writes the most specific part first. */
     @Override
     public String toString() {
         StringBuilder out = new StringBuilder();

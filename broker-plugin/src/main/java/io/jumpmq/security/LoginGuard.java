@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Makes guessing passwords slow: when too many logins as one user failed from one address within a minute, this user waits for
- * its end there, whatever protocol is spoken. Others who come from the same address, through a proxy say, do not, nor
- * does the same user elsewhere: whoever guesses locks out nobody but themselves. For any thread.
+ * Slows down password guessing. After too many failed logins as one user from one address within a minute, that user is
+ * refused from that address, in every protocol, until the minute ends. Other users at the same address (behind a proxy,
+ * for example) and the same user at other addresses can still log in, so an attacker cannot lock them out. Thread-safe.
  */
 public final class LoginGuard {
-    /** Failed logins as one user from one address within a minute. */
+    /** The most failed logins as one user from one address within a minute. */
     public static final int MAX_FAILURES = 100;
 
     private static final long WINDOW_MILLIS = 60_000;
@@ -32,15 +32,15 @@ public final class LoginGuard {
     private record Failures(long sinceMillis, int count) {}
 
     /**
-     * A guard that has seen nobody yet.
+     * Creates a guard without recorded failures.
      *
-     * @param nowMillis the time from any moment on, never set back
+     * @param nowMillis a monotonic clock with any origin
      */
     public LoginGuard(LongSupplier nowMillis) {
         this.nowMillis = nowMillis;
     }
 
-    /** Whether somebody may try: not who has failed too often. */
+    /** Whether this user may attempt a login from this address. */
     synchronized boolean admits(InetAddress address, String user) {
         Login login = new Login(address, user);
         Failures known = failures.get(login);
@@ -51,7 +51,7 @@ public final class LoginGuard {
         return known == null || known.count < MAX_FAILURES;
     }
 
-    /** A login has failed. */
+    /** Records a failed login. */
     synchronized void failed(InetAddress address, String user) {
         failures.merge(
                 new Login(address, user),

@@ -1,17 +1,17 @@
 package io.jumpmq.security;
 
-/** A way to log in, by its name in SASL. */
+/** A SASL mechanism. */
 public enum Mechanism {
     /** A name and a password (RFC 4616). */
     PLAIN,
-    /** The same in a field table. */
+    /** A name and a password in a field table. */
     AMQPLAIN,
-    /** The certificate that the client has shown says who it is. */
+    /** The client's TLS certificate identifies the user. */
     EXTERNAL,
-    /** Whoever comes is one user, which the server's settings name. */
+    /** Every client logs in as the one user that the server's settings name. */
     ANONYMOUS;
 
-    /** Whether its client has to say something. */
+    /** Whether the client must send a SASL response. */
     public boolean wantsResponse() {
         return this == PLAIN || this == AMQPLAIN;
     }

@@ -5,17 +5,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How clients may log in.
+ * The SASL settings.
  *
- * @param offered the one that the server likes best first
- * @param certificateName what of a client's certificate is its user's name, for EXTERNAL
- * @param anonymous who clients are that come by ANONYMOUS; null: there is no such login
+ * @param offered the mechanisms, in the server's order of preference
+ * @param certificateName the part of a client certificate that EXTERNAL uses as the user name
+ * @param anonymous the credentials with which ANONYMOUS clients log in; null if anonymous login is disabled
  */
 public record Mechanisms(
         List<Mechanism> offered,
         CertificateName certificateName,
         @Nullable Credentials anonymous) {
-    /** By a password alone. */
+    /** Only the password mechanisms. */
     public static final Mechanisms DEFAULT =
             new Mechanisms(List.of(Mechanism.PLAIN, Mechanism.AMQPLAIN), CertificateName.DEFAULT, null);
 
@@ -23,7 +23,7 @@ public record Mechanisms(
         offered = offered.stream().distinct().toList();
     }
 
-    /** Those for a client. */
+    /** The mechanisms that are offered to this client. */
     List<Mechanism> offeredTo(Peer peer) {
         List<Mechanism> usable = new ArrayList<>(offered);
         // With TLS, EXTERNAL is offered even without a certificate, so that a refusal can say why.

@@ -5,14 +5,17 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A regular expression, as PCRE reads it, over the names of exchanges, queues and the like, as permissions, policies and lists
- * have them. It fits when it is found anywhere in the name. Equal are those of the same text.
+ * A regular expression in PCRE syntax that permissions, policies and list filters apply to the names of exchanges,
+ * queues and other objects. It matches if it is found anywhere in the name. Patterns with the same text are equal.
  */
 public final class NamePattern {
-    /** Names have 255 bytes; compiling a long literal takes the JDK quadratic time. */
+    /** Names have at most 255 bytes, and the JDK needs quadratic time to compile a long literal. */
     static final int MAX_CHARACTERS = 4_096;
 
-    /** Characters looked at for one name, again and again. It bounds patterns such as {@code (a+)+b}; some milliseconds. */
+    /**
+     * The most character reads for one name, including backtracking. It limits patterns such as {@code (a+)+b} to a few
+     * milliseconds.
+     */
     private static final int MAX_STEPS = 1_000_000;
 
     private static final int SHOWN = 40;
@@ -28,14 +31,14 @@ public final class NamePattern {
     /**
      * Compiles a pattern.
      *
-     * @throws PatternSyntaxException when it is no regular expression, or has more than {@value #MAX_CHARACTERS} characters
+     * @throws PatternSyntaxException if it is invalid, or has more than {@value #MAX_CHARACTERS} characters
      */
     public static NamePattern of(String text) {
         return of(text, 0);
     }
 
     /**
-     * Compiles a pattern to which upper and lower case are the same.
+     * Compiles a case-insensitive pattern.
      *
      * @throws PatternSyntaxException as {@link #of} does
      */
@@ -65,7 +68,7 @@ public final class NamePattern {
         return text;
     }
 
-    /** To tell whether a name fits would take too long. */
+    /** Matching a name exceeded the step limit. */
     public static final class TooCostlyException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -75,9 +78,9 @@ public final class NamePattern {
     }
 
     /**
-     * Whether a name fits.
+     * Whether the name matches.
      *
-     * @throws TooCostlyException when that has no answer within a million steps
+     * @throws TooCostlyException if matching takes more than a million steps
      */
     public boolean search(String name) throws TooCostlyException {
         try {
@@ -87,7 +90,7 @@ public final class NamePattern {
         }
     }
 
-    /** Whether a name fits; not if that takes too long to find out, as with RabbitMQ's limit for a match. */
+    /** Whether the name matches. A match that exceeds the step limit fails, as it does at RabbitMQ's match limit. */
     public boolean fits(String name) {
         try {
             return search(name);
@@ -121,7 +124,7 @@ public final class NamePattern {
         }
     }
 
-    /** A text that can be looked at only so often. */
+    /** A character sequence that limits how many characters the matcher may read. */
     private static final class Steps implements CharSequence {
         private final String text;
         private int left = MAX_STEPS;

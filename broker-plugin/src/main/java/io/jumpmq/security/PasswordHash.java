@@ -10,11 +10,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A salted password hash as RabbitMQ exports it: base64 of a four-byte salt and the hash of salt and password. New ones are by
- * SHA-256; those by MD5 and SHA-512 are known by their length. Never shows itself in {@code toString}.
+ * A salted password hash as RabbitMQ exports it: base64 of a four-byte salt and the hash of salt and password. New
+ * hashes use SHA-256; imported MD5 and SHA-512 hashes are recognised by their length. {@code toString} never reveals
+ * the hash.
  */
 public final class PasswordHash {
-    /** Of the salt that {@link #of} wants. */
+    /** The length of the salt that {@link #of} requires. */
     public static final int SALT_BYTES = 4;
 
     private enum Algorithm {
@@ -30,13 +31,13 @@ public final class PasswordHash {
             this.bytes = bytes;
         }
 
-        /** RabbitMQ's name for it. */
+        /** RabbitMQ's name for the algorithm. */
         String exported() {
             return "rabbit_password_hashing_" + name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** Of a user who cannot log in with a password. Exported as the empty text. */
+    /** The hash of a user who cannot log in with a password. It is exported as an empty string. */
     public static final PasswordHash NONE = new PasswordHash(new byte[0]);
 
     private final byte[] saltAndHash;
@@ -59,7 +60,7 @@ public final class PasswordHash {
     /**
      * Reads an exported hash.
      *
-     * @throws IllegalArgumentException when it is none
+     * @throws IllegalArgumentException if the text is not a valid hash
      */
     public static PasswordHash parse(String base64) {
         if (base64.isEmpty()) {
@@ -82,13 +83,13 @@ public final class PasswordHash {
         return null;
     }
 
-    /** How it is made, by RabbitMQ's name. */
+    /** RabbitMQ's name for the hash algorithm. */
     public String algorithm() {
         Algorithm algorithm = algorithm(saltAndHash);
         return (algorithm == null ? Algorithm.SHA256 : algorithm).exported();
     }
 
-    /** Whether this is the password; takes as long for a wrong one as for the right one. */
+    /** Whether the password is correct. The comparison takes the same time for right and wrong passwords. */
     public boolean matches(byte[] password) {
         Algorithm algorithm = algorithm(saltAndHash);
         if (algorithm == null) {
@@ -99,7 +100,7 @@ public final class PasswordHash {
         return MessageDigest.isEqual(expected, hash(algorithm, salt, password));
     }
 
-    /** For an export: base64. */
+    /** The base64 form that exported definitions contain. */
     public String export() {
         return Base64.getEncoder().encodeToString(saltAndHash);
     }

@@ -6,9 +6,10 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Reads a pattern as PCRE does, which RabbitMQ's users write, and writes it in Java's syntax. What looks alike and means
- * something else there is written otherwise: POSIX classes, {@code &&} and brackets in classes, braces that are no counts,
- * comments, groups' names, escapes. What Java has nothing for is refused, so that no pattern fits other names than it says.
+ * Translates a pattern from PCRE syntax, which RabbitMQ uses, to Java's. It rewrites the constructs that Java would
+ * read differently: POSIX classes, {@code &&} and brackets inside classes, braces that are not quantifiers, comments,
+ * group names and escapes. It refuses constructs that Java cannot express, so a pattern never matches other names than
+ * it would in PCRE.
  */
 final class PcreSyntax {
     private static final int END = -1;
@@ -44,7 +45,7 @@ final class PcreSyntax {
     /**
      * The pattern in Java's syntax, to be compiled with {@link Pattern#UNIX_LINES}.
      *
-     * @throws PatternSyntaxException when there is no such pattern in PCRE, or none that Java could say
+     * @throws PatternSyntaxException if the pattern is invalid in PCRE, or Java cannot express it
      */
     static String toJava(String text) {
         PcreSyntax reader = new PcreSyntax(text);
@@ -68,7 +69,7 @@ final class PcreSyntax {
         }
     }
 
-    /** A count if it is one, else a brace like any other character. */
+    /** Reads a quantifier such as <code>{2,5}</code>, or else a literal brace. */
     private void readBrace(int start) {
         var count = COUNT.matcher(text).region(start, text.length());
         if (count.lookingAt()) {
@@ -155,7 +156,7 @@ final class PcreSyntax {
         switch (c) {
             case END -> throw wrong("trailing backslash", start);
             case 'Q' -> quoted();
-            case 'E' -> {} // The end of nothing.
+            case 'E' -> {} // A \E without a \Q has no effect.
             case 'b' -> out.append("(?:(?<=\\w)(?!\\w)|(?<!\\w)(?=\\w))");
             case 'B' -> out.append("(?:(?<=\\w)(?=\\w)|(?<!\\w)(?!\\w))");
             case 'A', 'G', 'R', 'X', 'Z', 'z' -> out.append('\\').append((char) c);
@@ -185,7 +186,7 @@ final class PcreSyntax {
         if (group < 1 || group > groups || afterDigits(at) > at) {
             throw wrong("forward references to groups are not supported", start);
         }
-        // In brackets of its own: what follows may be a digit.
+        // The back reference gets its own group, because a digit may follow.
         out.append("(?:\\").append(group).append(')');
     }
 
@@ -204,7 +205,10 @@ final class PcreSyntax {
         at = end < 0 ? text.length() : end + 2;
     }
 
-    /** An escape for many characters, inside a class or outside. */
+    /**
+     * Translates a character class escape such as {@code \d}, inside or outside a class. Returns false for other
+     * escapes.
+     */
     private boolean set(int c) {
         switch (c) {
             case 'd', 'D', 'h', 'H', 's', 'S', 'v', 'V', 'w', 'W' -> {
@@ -279,12 +283,12 @@ final class PcreSyntax {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // The error is thrown below.
         }
         throw wrong("invalid character code '" + digits + "'", start);
     }
 
-    // Classes.
+    // Character classes.
 
     private void readClass() {
         int start = at - 1;
@@ -306,7 +310,7 @@ final class PcreSyntax {
         literal(low);
         int before = out.length();
         int high = readMember(start);
-        if (high == END) { // A set: the hyphen is one.
+        if (high == END) { // The hyphen is a literal, because a set such as \d follows.
             out.insert(before, "\\x{2d}");
         } else if (high < low) {
             throw wrong("character range out of order", range);
@@ -316,7 +320,10 @@ final class PcreSyntax {
         }
     }
 
-    /** A character of a class; {@link #END}: it was a set, and is written. */
+    /**
+     * Reads one member of a class and returns its character. Returns {@link #END} for a set, which it has already
+     * written.
+     */
     private int readMember(int start) {
         int c = next();
         if (c == END) {
@@ -342,7 +349,7 @@ final class PcreSyntax {
         return set(escaped) ? END : character(escaped, escape);
     }
 
-    /** Whether what begins here ends as it begins, before the class does. */
+    /** Whether a complete POSIX class such as {@code [:alpha:]} begins here. */
     private boolean isPosix() {
         int end = text.indexOf(text.charAt(at) + "]", at + 1);
         return end > 0 && text.substring(at + 1, end).matches("\\^?[a-z]*");
@@ -397,7 +404,7 @@ final class PcreSyntax {
         return false;
     }
 
-    /** What comes before an end, which is passed, too. */
+    /** Reads a group name and the delimiter that ends it. */
     private String name(String end) {
         int found = end(end, "group name");
         String name = text.substring(at, found);

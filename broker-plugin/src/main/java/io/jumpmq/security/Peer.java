@@ -4,23 +4,23 @@ import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import org.jspecify.annotations.Nullable;
 
-/** Who is at the other end, as far as the connection itself tells. */
+/** What the transport knows about a client: its address and its TLS certificate. */
 public interface Peer {
     /** The client's own address. */
     InetAddress address();
 
-    /** Whether it connects from this machine. */
+    /** Whether the client connects from this machine. */
     default boolean isLocal() {
         return address().isLoopbackAddress();
     }
 
-    /** Whether it comes through TLS. */
+    /** Whether the client uses TLS. */
     boolean isSecured();
 
-    /** The certificate that it has shown, and that was found good; null: none. */
+    /** The client's verified certificate; null if there is none. */
     @Nullable X509Certificate certificate();
 
-    /** One that comes without TLS, or whose certificate does not matter. */
+    /** A client without TLS, or one whose certificate is not used. */
     static Peer at(InetAddress address) {
         return new Peer() {
             @Override

@@ -1,14 +1,14 @@
 package io.jumpmq.security;
 
 /**
- * What a user may do in one virtual host, as three patterns over the names of exchanges and queues. A pattern fits when it
- * is found anywhere in the name; the empty one fits only the empty name, as in RabbitMQ.
+ * What a user may do in one virtual host, as three patterns for the names of exchanges and queues. A pattern matches if
+ * it is found anywhere in the name. As in RabbitMQ, the empty pattern matches only the empty name.
  */
 public record Permission(NamePattern configure, NamePattern write, NamePattern read) {
-    /** Everything. */
+    /** Allows every operation on every resource. */
     public static final Permission ALL = of(".*", ".*", ".*");
 
-    /** The operations that patterns are for. */
+    /** The operations, each of which has its own pattern. */
     public enum Operation {
         CONFIGURE,
         WRITE,
@@ -16,20 +16,20 @@ public record Permission(NamePattern configure, NamePattern write, NamePattern r
     }
 
     /**
-     * The permission with these patterns.
+     * Compiles the three patterns.
      *
-     * @throws java.util.regex.PatternSyntaxException when one is no regular expression, or too long
+     * @throws java.util.regex.PatternSyntaxException if one is invalid or too long
      */
     public static Permission of(String configure, String write, String read) {
         return new Permission(NamePattern.of(configure), NamePattern.of(write), NamePattern.of(read));
     }
 
-    /** The patterns as they were given, for listings. */
+    /** The operation's pattern as it was given, for listings. */
     public String text(Operation operation) {
         return pattern(operation).text();
     }
 
-    /** Whether the operation is allowed on what has this name. */
+    /** Whether the operation is allowed on the exchange or queue with this name. */
     public boolean allows(Operation operation, String name) {
         return text(operation).isEmpty() ? name.isEmpty() : pattern(operation).fits(name);
     }

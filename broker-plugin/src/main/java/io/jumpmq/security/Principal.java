@@ -7,7 +7,7 @@ import java.util.Set;
 public sealed interface Principal permits User, Token {
     String name();
 
-    /** Such as {@link User#ADMINISTRATOR}. */
+    /** The user's tags, such as {@link User#ADMINISTRATOR}. */
     Set<String> tags();
 
     /** Whether it may connect to a virtual host. */

@@ -1,17 +1,18 @@
 package io.jumpmq.security;
 
 /**
- * With which routing keys a user may publish to a topic exchange, and bind to it, as two patterns; one that is empty fits the
- * empty key only, as in RabbitMQ. <code>{username}</code> and <code>{vhost}</code> in them stand for these names.
+ * Two patterns for the routing keys with which a user may publish to a topic exchange and bind to it. As in RabbitMQ,
+ * the empty pattern matches only the empty key. <code>{username}</code> and <code>{vhost}</code> in a pattern are
+ * replaced by those names.
  *
- * @param write as it was given
- * @param read as it was given
+ * @param write the pattern for publishing, as it was given
+ * @param read the pattern for binding, as it was given
  */
 public record TopicPermission(String write, String read, NamePattern writing, NamePattern reading) {
     /**
-     * The permission with these patterns.
+     * Compiles the patterns for this user and virtual host.
      *
-     * @throws java.util.regex.PatternSyntaxException when one is no regular expression, or too long
+     * @throws java.util.regex.PatternSyntaxException if one is invalid or too long
      */
     public static TopicPermission of(String user, String vhost, String write, String read) {
         return new TopicPermission(write, read, filled(write, user, vhost), filled(read, user, vhost));
@@ -24,12 +25,12 @@ public record TopicPermission(String write, String read, NamePattern writing, Na
                         : pattern.replace("{username}", literal(user)).replace("{vhost}", literal(vhost)));
     }
 
-    /** A name in a pattern: nothing in it means anything else. */
+    /** Escapes a name so that a pattern matches it literally. */
     private static String literal(String name) {
         return name.replaceAll("[^\\p{L}\\p{N}_ /]", "\\\\$0");
     }
 
-    /** Whether this may be done with this routing key. */
+    /** Whether the operation is allowed with this routing key. */
     public boolean allows(Permission.Operation operation, String key) {
         return switch (operation) {
             case WRITE -> writing.fits(key);

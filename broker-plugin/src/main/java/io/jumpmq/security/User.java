@@ -5,11 +5,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user.
+ * A user in the catalog.
  *
- * @param tags such as administrator
- * @param permissions by virtual host; one without an entry is closed to the user
- * @param topicPermissions by virtual host and exchange; one without an entry is open with every key
+ * @param tags for example {@code administrator}
+ * @param permissions by virtual host; the user has no access to a virtual host without an entry
+ * @param topicPermissions by virtual host and exchange; an exchange without an entry allows every routing key
  */
 public record User(
         String name,
@@ -22,7 +22,7 @@ public record User(
     /** May do everything in the management interfaces. */
     public static final String ADMINISTRATOR = "administrator";
 
-    /** May publish in another's name. */
+    /** May publish with another user's name in the {@code user-id} property. */
     public static final String IMPERSONATOR = "impersonator";
 
     public User {
@@ -31,7 +31,7 @@ public record User(
         topicPermissions = Map.copyOf(topicPermissions);
     }
 
-    /** A user whom topics and limits do not bind. */
+    /** Creates a user without topic permissions or limits. */
     public User(String name, PasswordHash password, Set<String> tags, Map<String, Permission> permissions) {
         this(name, password, tags, permissions, Map.of(), UserLimits.NONE);
     }
@@ -58,7 +58,7 @@ public record User(
         return topics == null || topics.allows(operation, key);
     }
 
-    /** What counts on a topic exchange; null: every key is allowed. */
+    /** The user's permission for a topic exchange; null if every routing key is allowed. */
     public @Nullable TopicPermission topicPermission(String vhost, String exchange) {
         return topicPermissions.getOrDefault(vhost, Map.of()).get(exchange);
     }

@@ -35,7 +35,7 @@ public final class Wildcard {
         return (namesVhost ? new Wildcard(text.replace(VHOST, literal(vhost))) : this).matches(name);
     }
 
-    /** Whether a name matches, outside any virtual host. */
+    /** Whether a name matches, without substituting a virtual host. */
     public boolean matches(String name) {
         String first = parts.get(0);
         if (parts.size() == 1) {

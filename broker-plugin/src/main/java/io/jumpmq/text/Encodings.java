@@ -69,7 +69,7 @@ final class Encodings {
         return head.length == HEAD_BYTES && new String(head, charset).matches("[\\p{Print}\\s]+");
     }
 
-    /** Converts as it is read: key files may be larger than the heap. */
+    /** Converts the input as it is read, because key files may be larger than the heap. */
     private static final class Converted extends InputStream {
         private final Reader reader;
         private final Charset charset;

@@ -7,7 +7,7 @@ import java.util.Comparator;
 public final class Suggestion {
     private Suggestion() {}
 
-    /** A question such as "; did you mean 'show'?", or nothing if nothing known is near. */
+    /** Returns a suffix such as "; did you mean 'show'?", or an empty string if no known word is close. */
     public static String of(String given, Collection<String> known) {
         return known.stream()
                 .filter(word -> isNear(given, word))
@@ -22,7 +22,9 @@ public final class Suggestion {
         return Math.abs(given.length() - known.length()) <= near && distance(given, known) <= near;
     }
 
-    /** How many letters are missing, too many, others or swapped with their neighbour (optimal string alignment). */
+    /**
+     * The edit distance: insertions, deletions, substitutions and swaps of adjacent letters (optimal string alignment).
+     */
     static int distance(String a, String b) {
         int[] beforeLast = new int[0];
         int[] last = new int[b.length() + 1];

@@ -62,9 +62,9 @@ public final class TextFile {
         }
 
         /**
-         * The text, of which every character matters.
+         * The line's text, for callers that cannot accept replacement characters.
          *
-         * @throws TextException when it is not UTF-8
+         * @throws TextException if it is not UTF-8
          */
         public String strictText() throws TextException {
             if (strayColumn > 0) {
@@ -130,7 +130,10 @@ public final class TextFile {
         return text;
     }
 
-    /** The bytes in UTF-8, stray ones included: for formats such as PEM, which ignore the text around their blocks. */
+    /**
+     * The content in UTF-8, with invalid bytes left in place. This suits formats such as PEM, which ignore the text
+     * around their blocks.
+     */
     public InputStream stream() {
         return new ByteArrayInputStream(utf8);
     }

@@ -9,7 +9,10 @@ import java.util.Arrays;
 
 /** Text that is read line by line, in the encodings of {@link TextFile}: standard input, and files of any size. */
 public final class TextStream {
-    /** Receives a line in UTF-8, stray bytes included, without its end. The bytes are valid during the call only. */
+    /**
+     * Receives a line as UTF-8 bytes, which may include invalid ones, without the line ending. The bytes are valid only
+     * during the call.
+     */
     @FunctionalInterface
     public interface LineHandler {
         void line(byte[] bytes, int offset, int length);
@@ -21,10 +24,10 @@ public final class TextStream {
     private TextStream() {}
 
     /**
-     * Reads one line, such as a password, and waits for no more.
+     * Reads one line, such as a password, without waiting for further input.
      *
-     * @return empty at the end of the input
-     * @throws TextException when it is not UTF-8
+     * @return an empty string at the end of the input
+     * @throws TextException if the line is not UTF-8
      */
     public static String firstLine(InputStream source) throws IOException {
         InputStream in = Encodings.asUtf8(source);

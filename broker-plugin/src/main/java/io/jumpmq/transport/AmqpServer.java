@@ -33,19 +33,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Listens for clients of the protocols that it is given, plainly or through TLS. */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of a channel.
+/** Accepts client connections for the given protocols, with or without TLS. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel.
 public final class AmqpServer implements BrokerListener, ClientConnections, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpServer.class);
     private static final int BACKLOG = 1024;
 
-    /** How often one socket is read before others have their turn, at up to 64 kB: else publishers outrun consumers. */
+    /** The most reads of one socket per poll, each of up to 64 kB. With more, publishers would outrun consumers. */
     private static final int READS_PER_TURN = 2;
 
     private static final int LOW_WATER = 32 << 10;
     private static final int HIGH_WATER = 128 << 10;
 
-    /** For clients to answer that they have heard it, and to read what they have not read yet. */
+    /** How long a shutdown waits for clients to read their pending data and to answer the close. */
     private static final long GOODBYE_MILLIS = 2_000;
 
     private final List<Protocol> protocols;
@@ -65,12 +65,12 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     private volatile boolean isPaused;
 
     /**
-     * A server that does not listen yet.
+     * Creates a server that does not listen yet.
      *
-     * @param protocols what clients may speak; who speaks none of them is told of the first
-     * @param maxConnections beyond which new ones are turned away
-     * @param properties what clients are told about the server, each when it comes
-     * @param open where connections are noted while they are open
+     * @param protocols the accepted protocols; a client that speaks none of them receives the header of the first
+     * @param maxConnections the limit above which new connections are refused
+     * @param properties supplies the server properties for each new connection
+     * @param open the registry of open connections
      */
     public AmqpServer(
             List<Protocol> protocols,
@@ -93,13 +93,13 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
     }
 
     /**
-     * Starts to listen at one more address.
+     * Starts to listen on one more address.
      *
-     * @param address port 0 takes a free one
-     * @param tls null: plainly
+     * @param address port 0 selects a free port
+     * @param tls null for plain TCP
      * @param proxied whether every connection begins with a PROXY protocol header
-     * @return the port
-     * @throws IOException when the address cannot be had
+     * @return the bound port
+     * @throws IOException if the address cannot be bound
      */
     public int listen(InetSocketAddress address, @Nullable Tls tls, boolean proxied) throws IOException {
         TlsAcceptor acceptor = tls == null ? null : new TlsAcceptor(tls);
@@ -136,13 +136,13 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         return ((InetSocketAddress) bound.channel().localAddress()).getPort();
     }
 
-    /** Says goodbye to all clients and lets none in, until {@link #resume}. Any thread. */
+    /** Closes all client connections and refuses new ones until {@link #resume}. Thread-safe. */
     public void pause(String reason) {
         isPaused = true;
         connections.forEach(connection -> connection.shutDown(reason));
     }
 
-    /** Lets clients in again. */
+    /** Accepts clients again. */
     public void resume() {
         isPaused = false;
     }
@@ -225,12 +225,12 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
                 .forEach(connection -> connection.shutDown("user '" + user + "' is deleted"));
     }
 
-    /** Takes no more clients, says goodbye to those that there are, and gives them a moment to answer. */
+    /** Stops listening, closes all client connections, and briefly waits for the clients to answer. */
     @Override
     public void close() {
         listeners.forEach(listener -> listener.close().awaitUninterruptibly());
         awaitingHeader.forEach(Channel::close);
-        loops.settle(1, GOODBYE_MILLIS); // Whoever was let in at the last moment is among the connections then.
+        loops.settle(1, GOODBYE_MILLIS); // Waits until connections accepted at the last moment are registered.
         connections.forEach(
                 connection -> connection.shutDown("broker forced connection closure with reason 'shutdown'"));
         if (!haveEnded()) {

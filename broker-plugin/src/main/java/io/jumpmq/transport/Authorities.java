@@ -32,7 +32,7 @@ final class Authorities {
     private final boolean partialChain;
 
     /**
-     * Finds the roots.
+     * Finds the root certificates among the listed ones.
      *
      * @param depth the most intermediate certificates in a path
      * @param partialChain whether a listed certificate whose issuer is not listed counts as a root, and a peer may
@@ -90,7 +90,9 @@ final class Authorities {
         return (PKIXCertPathBuilderResult) CertPathBuilder.getInstance("PKIX").build(parameters);
     }
 
-    /** Why peers of some listed certificates are refused, each reason with its remedy. */
+    /**
+     * Describes each problem with the listed certificates that would make a peer's verification fail, and its remedy.
+     */
     List<String> defects(Instant now) {
         Stream<String> ofPaths = listed.stream()
                 .filter(certificate -> isValid(certificate, now) || !isRenewed(certificate, now))
@@ -175,7 +177,7 @@ final class Authorities {
             certificate.verify(issuer.getPublicKey());
             return true;
         } catch (GeneralSecurityException e) {
-            return false; // Another CA of the same name.
+            return false; // The issuer is another CA with the same name.
         }
     }
 

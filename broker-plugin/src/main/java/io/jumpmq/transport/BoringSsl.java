@@ -18,7 +18,10 @@ import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
-/** Makes BoringSSL contexts for the listeners that it can serve as Java's TLS would. Only this class loads the native library. */
+/**
+ * Creates BoringSSL contexts for listeners whose settings BoringSSL can honour exactly as Java's TLS would. Only this
+ * class loads the native library.
+ */
 final class BoringSsl {
     /** BoringSSL always offers these. */
     private static final List<String> TLS_13_SUITES =
@@ -40,7 +43,9 @@ final class BoringSsl {
                 .sslProvider(SslProvider.OPENSSL_REFCNT)
                 .protocols(settings.suites().versions())
                 .ciphers(List.of(permitted.getCipherSuites()), SupportedCipherSuiteFilter.INSTANCE)
-                .trustManager(chain) // Unused, but by default Netty would copy all of Java's CAs.
+                .trustManager(
+                        chain) // The server does not use a trust manager, but by default Netty would copy all of Java's
+                               // CAs.
                 .build();
         try {
             tryHandshake(server);
@@ -72,7 +77,10 @@ final class BoringSsl {
         }
     }
 
-    /** A handshake in memory. BoringSSL accepts any key at first, and reports one that it cannot use only to a client. */
+    /**
+     * Tests the context with a handshake in memory. BoringSSL loads any key, and reports an unusable one only to a
+     * client.
+     */
     private static void tryHandshake(SslContext serverContext) throws SSLException {
         SslContext clientContext = SslContextBuilder.forClient()
                 .sslProvider(SslProvider.OPENSSL_REFCNT)
@@ -80,7 +88,7 @@ final class BoringSsl {
                 .endpointIdentificationAlgorithm(null)
                 .build();
         SslHandler handshake = clientContext.newHandler(ByteBufAllocator.DEFAULT);
-        ReferenceCountUtil.release(clientContext); // The handler holds it from here on.
+        ReferenceCountUtil.release(clientContext); // The handler keeps its own reference.
         EmbeddedChannel client = new EmbeddedChannel(handshake);
         EmbeddedChannel server = new EmbeddedChannel(serverContext.newHandler(ByteBufAllocator.DEFAULT));
         try {

@@ -25,12 +25,11 @@ public final class CertificateWatch implements AutoCloseable {
         return thread;
     });
 
-    /** A watch that does not poll yet. */
+    /** Creates a watch that does not poll yet. */
     public CertificateWatch(Collection<Tls> all) {
         watched = all.stream().distinct().map(Watched::new).toList();
     }
 
-    /** Starts to poll. */
     @SuppressWarnings("FutureReturnValueIgnored") // A poll logs its failures.
     public void start() {
         if (!watched.isEmpty()) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Waits for a client's hello, and then replaces itself with the TLS handlers for that client. */
 final class ClientHelloReader extends SslClientHelloHandler<Boolean> {
-    /** As Java's TLS allows for a handshake message by default. */
+    /** The default limit of Java's TLS for a handshake message. */
     private static final int MAX_HELLO_BYTES = 32 << 10;
 
     /** The legacy version and the random bytes precede the session id. */
@@ -19,7 +19,7 @@ final class ClientHelloReader extends SslClientHelloHandler<Boolean> {
     /** The first byte of every TLS 1.3 cipher suite (RFC 8446, B.4). */
     private static final byte TLS_13_SUITE = 0x13;
 
-    /** Makes the handlers of one connection, in the order of the pipeline. */
+    /** Creates the handlers of one connection, in pipeline order. */
     interface Handlers {
         List<ChannelHandler> make(ChannelHandlerContext ctx, boolean offersTls13);
     }

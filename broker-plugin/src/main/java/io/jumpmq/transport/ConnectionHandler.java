@@ -31,8 +31,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One client's socket: bytes to its connection and back, a tick every second. On one event loop from birth to death. */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of the channel.
+/**
+ * Handles one client socket. It passes bytes to and from the {@link Connection}, and gives it a tick every second. The
+ * handler stays on one event loop for its lifetime.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel.
 final class ConnectionHandler extends ChannelInboundHandlerAdapter
         implements ConnectionOutput, ConnectionListener, Connections.Live {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.connection");
@@ -40,10 +43,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     private static final int LOGGED_NAME = 100;
 
-    /** The largest write buffer, unless one message takes more. */
+    /** The largest write buffer, unless a single message needs more. */
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** While an answer is awaited, no more than this is read ahead. */
+    /** The read-ahead limit while the connection waits for an answer from another loop. */
     private static final int MAX_UNREAD_BYTES = 256 << 10;
 
     private static final int SMALL_BUFFER_BYTES = 1 << 10;
@@ -71,25 +74,25 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private @Nullable LingeringClose lingering;
     private final SendWatch sending;
     private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
-    /** Its address, and what its client calls itself: how the log tells of it. */
+    /** The connection's description in the log: its address and the client-provided name. */
     private String who = "";
 
     private String farewell = "client unexpectedly closed TCP connection";
 
-    // Written on the loop, read by whoever wants to end all connections of a user or to a virtual host.
+    // Written on the loop. Read by any thread that closes all connections of a user or of a virtual host.
     private volatile @Nullable String user;
     private volatile @Nullable String vhost;
-    /** What this turn has handed to the socket. */
+    /** The bytes written to the socket in the current turn of the loop. */
     private long turnBytes;
 
-    /** What a turn will write: as much as the last one, or half of what was expected of that. */
+    /** The estimated output of the next turn: the larger of the last turn's output and half of the last estimate. */
     private long expectedBytes;
 
     private boolean flushDue;
     private boolean closing;
     private boolean busy;
 
-    /** Once the log has the cause, the writes that fail with the socket add nothing. */
+    /** Only the first failure is logged; the writes that then fail on the same socket add no information. */
     private boolean isFailureLogged;
 
     ConnectionHandler(
@@ -155,8 +158,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ctx != null && lingering == null && sending.isStuck(ctx.channel(), loop.nowMillis())) {
             failed("send timeout: the client has read nothing for " + settings.sendTimeoutMillis()
                     + " ms (tcp_listen_options.send_timeout)");
-            stopTicking(); // TLS takes some seconds to give up on its last words.
-            ctx.close(); // Nobody would read why.
+            stopTicking(); // Closing a TLS channel can take some seconds while it tries to send close_notify.
+            ctx.close(); // The client is not reading, so it would not receive a close reason.
         }
     }
 
@@ -166,7 +169,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Runs something for this connection: a defect met there ends it, and harms no other. */
+    /** Runs an action for this connection. An internal error in it closes only this connection. */
     private void run(Runnable action) {
         loop.run(() -> runInTurn(action));
     }
@@ -195,7 +198,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         decode();
     }
 
-    /** Lets the connection take what it can, and keeps the rest. */
+    /** Passes the received bytes to the connection, and keeps those that it does not decode. */
     private void decode() {
         if (connection == null || busy || lingering != null) {
             return;
@@ -219,7 +222,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Reads on, unless the connection has enough. */
+    /** Continues or suspends socket reads, depending on whether the connection wants more input. */
     private void readOn(@Nullable Connection reader) {
         if (reader != null) {
             boolean[] wantsMore = {true};
@@ -239,12 +242,13 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ctx.channel().isWritable() && connection != null) {
             run(connection::onWritable);
             if (unread.size() > 0) {
-                resume(); // Later: what was written may have been an answer, in the middle of decoding.
+                resume(); // Resumes in a later task, because a reply that was written during decoding may have caused
+                          // this event.
             }
         }
     }
 
-    /** A client's close_notify is the end of its input, whether or not that of TCP follows. */
+    /** A client's close_notify ends its input, whether or not the TCP stream ends too. */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof SslCloseCompletionEvent closed && closed.isSuccess() && lingering == null) {
@@ -272,7 +276,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             out = null;
         }
         if (user == null) {
-            LOG.debug("{} {} closed", id, who); // Probes come and go.
+            LOG.debug("{} {} closed", id, who); // Health probes connect often, so they are logged at debug level.
         } else {
             LOG.info("{} {} user '{}' closed: {}", id, who, user, farewell);
         }
@@ -340,12 +344,12 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         return name.equals(vhost);
     }
 
-    /** Completed when its socket is closed and it has given back all that it held. */
+    /** Completes when the socket is closed and the connection has released all its resources. */
     CompletableFuture<?> ended() {
         return end;
     }
 
-    /** Closes the socket, whatever its client has heard. Any thread. */
+    /** Closes the socket without waiting for the client. Thread-safe. */
     void cutOff() {
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
@@ -353,7 +357,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
-    // What the connection asks for.
+    // Output for the connection.
 
     @Override
     public ByteBuf reserve(int bytes) {
@@ -363,7 +367,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
         ByteBuf current = out;
         if (current != null && current.writableBytes() < bytes) {
-            write(current); // To have it grow would copy it.
+            write(current); // Growing the buffer would copy it.
             current = null;
         }
         if (current == null) {
@@ -446,11 +450,11 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
-    // What operators read.
+    // Information for operators.
 
     @Override
     public void named(String clientName) {
-        // Whatever it is, it takes no other line's place in the log, and no more room than a name should.
+        // The name is untrusted: it must not forge log lines or fill the log.
         String line = clientName.replaceAll("\\p{Cntrl}", "?");
         who += " '" + (line.length() <= LOGGED_NAME ? line : line.substring(0, LOGGED_NAME) + "…") + "'";
     }

@@ -34,7 +34,7 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The broker's loops, one a core: epoll on Linux, the JDK's selectors elsewhere. */
+/** The broker's event loops, one per core. They use epoll on Linux and the JDK's selectors elsewhere. */
 public final class EventLoops implements AutoCloseable {
     private static final long STOP_SECONDS = 5;
 
@@ -47,19 +47,22 @@ public final class EventLoops implements AutoCloseable {
     private final List<SocketLoop> socketLoops = new ArrayList<>();
 
     /**
-     * Starts nothing yet: a thread starts with its loop's first task.
+     * Creates the loops. Each thread starts with its loop's first task.
      *
-     * @param onDefect told, by the loop, of what nobody expected and nobody answered for: the broker has to end
+     * @param onDefect called on the loop with an unhandled internal error, after which the broker must shut down
      */
     public EventLoops(int count, SteadyClock clock, Consumer<Throwable> onDefect) {
         this(count, clock, onDefect, busyNanos -> new ThreadSharing(busyNanos, System.nanoTime())::isShared);
     }
 
-    /** @param sharing makes the rule for {@link HostLoop} of how long all threads have worked */
+    /**
+     * @param sharing creates the {@link HostLoop}'s rule for sharing a thread, given a supplier of the CPU time of all
+     *     loop threads
+     */
     EventLoops(
             int count, SteadyClock clock, Consumer<Throwable> onDefect, Function<LongSupplier, LongPredicate> sharing) {
         IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        // The JDK's selectors let go of a socket only when they are next asked, which one that sleeps is not.
+        // The JDK's selectors deregister a socket only at their next poll, and a parked loop does not poll.
         boolean mayShare = count > 1 && Epoll.isAvailable() && SocketLoop.isTimed();
         LongPredicate isShared = mayShare ? sharing.apply(this::busyNanos) : now -> false;
         group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), sockets) {
@@ -101,12 +104,12 @@ public final class EventLoops implements AutoCloseable {
         return sum;
     }
 
-    /** The loops in their order. */
+    /** The client loops, ordered by index. */
     public List<Loop> loops() {
         return List.copyOf(loops);
     }
 
-    /** One more, without sockets: what takes long there keeps no client waiting that does not wait for it. */
+    /** An extra loop without client sockets, so that slow catalog work delays only the clients that wait for it. */
     public Loop catalogLoop() {
         return catalogLoop;
     }
@@ -127,12 +130,15 @@ public final class EventLoops implements AutoCloseable {
         return its;
     }
 
-    /** What runs a loop, that of the catalog among them: for sockets of others than clients. */
+    /** The Netty event loop that runs a loop, including the catalog's. It is used for sockets other than clients'. */
     public EventLoop thread(Loop loop) {
         return known(threads, loop);
     }
 
-    /** What is to be told now of how much a read on a loop has brought; null for that of the catalog, which does not pause. */
+    /**
+     * The {@link Coalescing} to which the loop's reads must currently be reported; null for the catalog's loop, which
+     * never pauses.
+     */
     public @Nullable Coalescing coalescing(Loop loop) {
         return thread(loop) instanceof SocketLoop its ? its.sockets().coalescing() : null;
     }
@@ -141,33 +147,33 @@ public final class EventLoops implements AutoCloseable {
         return group;
     }
 
-    /** Listens on these loops. */
+    /** The listening channel class that matches these loops. */
     public static Class<? extends ServerChannel> serverChannel() {
         return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
     }
 
-    /** Sends and receives datagrams on these loops. */
+    /** The datagram channel class that matches these loops. */
     public static Class<? extends DatagramChannel> datagramChannel() {
         return Epoll.isAvailable() ? EpollDatagramChannel.class : NioDatagramChannel.class;
     }
 
-    /** Connects from these loops. */
+    /** The channel class for outgoing connections that matches these loops. */
     public static Class<? extends Channel> channel() {
         return Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
     }
 
     /**
-     * Waits until all loops have done what they were told before, and what follows from that on loops up to so many hops away.
-     * From any thread but theirs.
+     * Waits until all loops have processed their pending messages, and the messages that those cause, for the given
+     * number of hops. Must not be called on a loop.
      *
-     * @return whether they have, in that time
+     * @return false if the timeout passed first
      */
     public boolean settle(int hops, long millis) {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         for (int hop = 0; hop < hops; hop++) {
             CountDownLatch done = new CountDownLatch(byExecutor.size());
-            // Behind what the thread has to do, then behind what the loop has, and once its round has handed over what
-            // it sent.
+            // Waits for the thread's tasks, then for the loop's mailbox, and then for the end of the round, which
+            // passes on the messages that the loop has sent.
             byExecutor.forEach((thread, loop) -> thread.execute(
                     () -> loop.submit((CountDownLatch latch) -> loop.atRoundEnd(latch::countDown), done)));
             try {
@@ -182,7 +188,7 @@ public final class EventLoops implements AutoCloseable {
         return true;
     }
 
-    /** Ends all threads. */
+    /** Stops all threads. */
     @Override
     public void close() {
         group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();

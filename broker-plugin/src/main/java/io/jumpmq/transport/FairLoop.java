@@ -8,8 +8,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop that polls its sockets after each batch of tasks. A batch takes only the tasks that wait when it begins, and a few
- * dozen at most. Netty's own batch lasts a second or more while another thread keeps adding tasks.
+ * An event loop that polls its sockets after each batch of tasks. A batch takes only the tasks that are waiting when it
+ * begins, and a few dozen at most. Netty's own batch lasts a second or more while another thread keeps adding tasks.
  */
 class FairLoop extends SingleThreadIoEventLoop {
     private static final int UNCOUNTED = -1;
@@ -21,7 +21,10 @@ class FairLoop extends SingleThreadIoEventLoop {
         super(group, threads, selectors);
     }
 
-    /** Netty's call between two polls. Its timeout is the long batch that this class replaces. */
+    /**
+     * Netty calls this between two polls. The timeout is ignored, because it allows the long batch that this class
+     * avoids.
+     */
     @Override
     protected final boolean runAllTasks(long timeoutNanos) {
         boolean any = runBatch();
@@ -31,7 +34,7 @@ class FairLoop extends SingleThreadIoEventLoop {
         return any;
     }
 
-    /** Runs a task when this {@link Round} ends. On the thread that runs this loop. */
+    /** Runs a task when the current {@link Round} ends. Must be called on the thread that runs this loop. */
     final void atRoundEnd(Runnable task) {
         roundEnds.add(task);
     }

@@ -5,14 +5,15 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A loop that has {@link HostLoop} run it when it is invited to; its own thread sleeps meanwhile. It keeps its tasks, timers and
- * channels, and changes threads between two polls only, so that one thread at a time touches what belongs to it.
+ * An event loop that the {@link HostLoop}'s thread runs under light load, while its own thread is parked. It keeps its
+ * tasks, timers and channels. It changes threads only between two polls, so only one thread at a time accesses its
+ * state.
  */
 final class GuestLoop extends SocketLoop {
     private final HostLoop host;
     private final Semaphore homecoming = new Semaphore(0);
 
-    /** Null on its way from one to the other. */
+    /** The thread that runs this loop; null while the loop moves between threads. */
     private volatile @Nullable Thread runner;
 
     GuestLoop(Parts parts, HostLoop host) {
@@ -40,31 +41,31 @@ final class GuestLoop extends SocketLoop {
         try {
             host.execute(() -> host.receive(this));
         } catch (RejectedExecutionException e) {
-            sendHome(); // It has just stopped.
+            sendHome(); // The host loop has just stopped.
         }
         homecoming.acquireUninterruptibly();
         moveIn(this);
         return 0;
     }
 
-    /** The calling thread, which is that loop's own, runs this one from now on. */
+    /** Makes the calling thread, which must be the owner's thread, run this loop from now on. */
     void moveIn(SocketLoop owner) {
         runner = Thread.currentThread();
         sockets().attach(owner.sockets());
     }
 
-    /** The calling thread runs it no longer. */
+    /** Detaches this loop from the calling thread. */
     void moveOut() {
         sockets().detach();
         runner = null;
     }
 
-    /** Has its own thread take it up again. */
+    /** Wakes this loop's own thread, which then runs the loop again. */
     void sendHome() {
         homecoming.release();
     }
 
-    /** When it has a task to run, by {@link #ticker}, which begins at 0; {@link Long#MAX_VALUE}: never. */
+    /** When the next task is due, on the zero-based {@link #ticker}; {@link Long#MAX_VALUE} if there is none. */
     long dueNanos() {
         if (hasTasks()) {
             return 0;
@@ -73,7 +74,7 @@ final class GuestLoop extends SocketLoop {
         return next < 0 ? Long.MAX_VALUE : next;
     }
 
-    /** Runs a few dozen of those that are due at most. Returns whether there were any. */
+    /** Runs one batch of due tasks, a few dozen at most, and returns whether there were any. */
     boolean runSomeTasks(long now) {
         return dueNanos() <= now && runBatch();
     }

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * The first loop, whose thread runs {@linkplain GuestLoop the others} as well while there is little to do: then a message that goes
+ * The first event loop. Under light load its thread also runs {@linkplain GuestLoop the other loops}, so that a message
  * from one loop to another wakes no thread. See {@code docs/decisions/0002-event-loops.md}.
  */
 final class HostLoop extends SocketLoop {
-    /** To a queue, to a consumer, and what these answer: all before the sockets are asked again. */
+    /** Enough hops to reach a queue and a consumer, and to carry their answers back, before the next poll. */
     private static final int MAX_HOPS = 4;
 
     private final LongPredicate isShared;
@@ -19,27 +19,30 @@ final class HostLoop extends SocketLoop {
     private final IoHandlerContext agenda = new Agenda();
     private volatile boolean isInviting;
 
-    /** @param isShared whether loops are to share a thread at a time of {@link System#nanoTime}; asked by this one's in each round */
+    /**
+     * @param isShared decides, given {@link System#nanoTime}, whether the loops share a thread; this loop calls it in
+     *     each round
+     */
     HostLoop(Parts parts, LongPredicate isShared) {
         super(parts);
         this.isShared = isShared;
     }
 
-    /** One more loop that may come here. Before any runs. */
+    /** Creates a loop that may move to this thread. Must be called before any loop runs. */
     GuestLoop newGuest(Parts parts) {
         GuestLoop other = new GuestLoop(parts, this);
         others.add(other);
-        // Netty may drop a task that comes in the very moment of its end, and a guest with it.
+        // Netty may drop a task that is submitted while the loop terminates, which would leave a guest parked for ever.
         terminationFuture().addListener(ended -> other.sendHome());
         return other;
     }
 
-    /** Whether the others should come. Any thread. */
+    /** Whether the other loops should move to this thread. Thread-safe. */
     boolean isInviting() {
         return isInviting;
     }
 
-    /** A loop has left its thread. On this one's. */
+    /** Takes over a loop that has left its own thread. Runs on this loop's thread. */
     void receive(GuestLoop guest) {
         if (isInviting) {
             guest.moveIn(this);
@@ -101,7 +104,7 @@ final class HostLoop extends SocketLoop {
         guests.clear();
     }
 
-    /** When this loop or one of its guests has something to do. */
+    /** Tells the selector when this loop or one of its guests has its next task. */
     private final class Agenda implements IoHandlerContext {
         @Override
         public boolean canBlock() {

@@ -13,7 +13,7 @@ final class KeyMatch {
 
     private KeyMatch() {}
 
-    /** Whether a signature by the key fails the certificate's check. Other kinds of key pass unchecked. */
+    /** Whether the certificate fails to verify a test signature by the key. Unknown key types pass unchecked. */
     static boolean isMismatch(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
         String scheme = SIGNATURES.get(certificate.getPublicKey().getAlgorithm());
         if (scheme == null) {

@@ -10,12 +10,12 @@ import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The end of a connection that we close. A socket that is closed with input unread is reset, and a reset has the client's
- * system throw away what has come and was not read yet: the very words that say why. So what was written leaves, the output
- * ends (behind a close_notify with TLS), and input is read and dropped until the client has closed its side, too. That is bounded
- * in time and in bytes. On the connection's event loop.
+ * Closes a connection from the broker's side without losing its last output. Closing a socket with unread input sends a
+ * reset, and the client's system then discards received data, including the close reason. This class therefore flushes
+ * the output, shuts it down (after a close_notify with TLS), and discards input until the client closes its side. Both
+ * the time and the discarded bytes are limited. Runs on the connection's event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of the channel.
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel.
 final class LingeringClose {
     private static final long MAX_MILLIS = 5_000;
     private static final long MAX_BYTES = 64 << 20;
@@ -24,7 +24,7 @@ final class LingeringClose {
     private final ScheduledFuture<?> deadline;
     private long droppedBytes;
 
-    /** Begins it; all that is to be said was written. */
+    /** Starts the close. All output must have been written. */
     LingeringClose(ChannelHandlerContext context) {
         this.context = context;
         SslHandler tls = context.pipeline().get(SslHandler.class);
@@ -43,12 +43,12 @@ final class LingeringClose {
 
     private void endOutput() {
         if (context.pipeline().get(SslHandler.class) != null) {
-            context.pipeline().remove(SslHandler.class); // What comes now need not be understood.
+            context.pipeline().remove(SslHandler.class); // Further input is discarded, so it need not be decrypted.
         }
         ((DuplexChannel) context.channel()).shutdownOutput();
     }
 
-    /** Something has come. */
+    /** Discards received bytes. */
     void drop(ByteBuf input) {
         droppedBytes += input.readableBytes();
         input.release();

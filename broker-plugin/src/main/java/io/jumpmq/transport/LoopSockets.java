@@ -16,16 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A loop's sockets: asked a little later when {@link Coalescing} says so, and watched together with those of another loop while that
- * one's thread runs both. For the thread that runs the loop.
+ * Polls an event loop's sockets. It delays a poll briefly when {@link Coalescing} asks for that. While another loop's
+ * thread runs this loop, the sockets are registered with that loop's selector. Only the thread that runs the loop may
+ * use it.
  */
 final class LoopSockets implements IoHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LoopSockets.class);
 
-    /** How long a loop sleeps that is woken for very little; the kernel adds up to 50 µs (a timer's slack on Linux). */
+    /** How long a loop pauses when its polls find very little input. Linux adds up to 50 µs of timer slack. */
     private static final long PAUSE_NANOS = 100_000;
 
-    /** A read that finds this much is worth its round. */
+    /** A read of this size is a full batch, which needs no pause. */
     private static final long FULL_BATCH_BYTES = 16 << 10;
 
     private final IoHandler selector;
@@ -34,7 +35,7 @@ final class LoopSockets implements IoHandler {
     private final Round round = new Round();
     private final Set<Registration> registrations = new HashSet<>();
 
-    /** Whose selector has these sockets. */
+    /** The instance whose selector currently polls these sockets. */
     private volatile LoopSockets watcher = this;
 
     LoopSockets(IoHandler selector, Consumer<Throwable> onFatal) {
@@ -42,7 +43,7 @@ final class LoopSockets implements IoHandler {
         this.onFatal = onFatal;
     }
 
-    /** What is to be told how much a read has brought, for now. */
+    /** The {@link Coalescing} to which the size of each read must currently be reported. */
     Coalescing coalescing() {
         return watcher.coalescing;
     }
@@ -51,12 +52,15 @@ final class LoopSockets implements IoHandler {
         return round;
     }
 
-    /** Nobody watches the sockets until they are {@linkplain #attach attached}; the kernel keeps what comes meanwhile. */
+    /**
+     * Stops polling the sockets until they are {@linkplain #attach attached} again. The kernel buffers their input
+     * meanwhile.
+     */
     void detach() {
         registrations.removeIf(registration -> !registration.current.cancel());
     }
 
-    /** Has the sockets watched with those of a loop, on its thread. */
+    /** Registers the sockets with the selector of the given loop. Must be called on that loop's thread. */
     void attach(LoopSockets to) {
         watcher = to;
         List.copyOf(registrations).forEach(Registration::renew);
@@ -76,7 +80,7 @@ final class LoopSockets implements IoHandler {
             round.polled(events > 0, System.nanoTime());
             return events;
         } catch (Error e) {
-            onFatal.accept(e); // It is the end of this thread, and with it of all its queues.
+            onFatal.accept(e); // The error ends this thread, and with it all queues on the thread.
             throw e;
         }
     }
@@ -103,7 +107,7 @@ final class LoopSockets implements IoHandler {
         return registration;
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     @Override
     public void wakeup() {
         watcher.selector.wakeup();
@@ -114,7 +118,7 @@ final class LoopSockets implements IoHandler {
         return selector.isCompatible(handleType);
     }
 
-    /** The same for its channel, whichever selector has the socket. */
+    /** A channel's registration, which stays the same object when the socket moves to another selector. */
     private final class Registration implements IoRegistration {
         private final IoHandle handle;
         private IoRegistration current;

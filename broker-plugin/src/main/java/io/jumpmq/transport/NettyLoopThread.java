@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A loop of the broker on an event loop of Netty's. */
+/** Runs one of the broker's loops on a Netty event loop. */
 final class NettyLoopThread implements LoopThread {
     private static final Logger LOG = LoggerFactory.getLogger(NettyLoopThread.class);
 
@@ -53,7 +53,7 @@ final class NettyLoopThread implements LoopThread {
         }
     }
 
-    /** When the broker stops, the store still has something to tell when nobody listens any more. */
+    /** During a shutdown, the store still sends notifications to loops that have already stopped. */
     private void ignoreIfStopped(RejectedExecutionException rejection) {
         if (!eventLoop.isShuttingDown()) {
             throw rejection;
@@ -82,10 +82,13 @@ final class NettyLoopThread implements LoopThread {
                 : -1;
     }
 
-    /** Where memory has run out nobody can tell what is half done: a queue, the catalog. */
+    /**
+     * Shuts the broker down, because an error such as running out of memory may leave a queue or the catalog half
+     * changed.
+     */
     @Override
     public void failed(Throwable failure) {
-        onDefect.accept(failure); // First of all: there may be no memory for a word.
+        onDefect.accept(failure); // This comes first, because logging may fail for lack of memory.
         LOG.error(
                 "Internal error: JumpMQ is shutting down because its state may be inconsistent. Confirmed messages "
                         + "are safe. Restart it, and please report this bug.",

@@ -54,7 +54,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         return authorities;
     }
 
-    /** Whether a path that this verifier accepted has expired since. */
+    /** Whether a certificate path that this verifier accepted has since expired. */
     boolean hasExpiredPeer() {
         return clock.millis() > firstExpiryMillis.get();
     }

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The text of a PEM file. Anything may stand between its blocks. Every failure names the file. */
+/** The text of a PEM file. Text between its blocks is ignored. Every error names the file. */
 record PemFile(Path path, String text) {
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN (?:X509 )?CERTIFICATE-----[^-]+-----END (?:X509 )?CERTIFICATE-----");
@@ -33,7 +33,7 @@ record PemFile(Path path, String text) {
             Pattern.compile("(?s)-----BEGIN (?<kind>(?:RSA |EC |DSA |ENCRYPTED )?)PRIVATE KEY-----(?<body>.+?)"
                     + "-----END \\k<kind>PRIVATE KEY-----");
 
-    /** Bytes that are not UTF-8 do no harm in the comments around the blocks. */
+    /** Reads a file. Bytes that are not UTF-8 are allowed in the comments around the blocks. */
     static PemFile read(Path path) throws FileSystemException {
         try {
             return new PemFile(
@@ -56,7 +56,7 @@ record PemFile(Path path, String text) {
         return exception;
     }
 
-    /** In the file's order; at least one. */
+    /** The certificates in file order; there is at least one. */
     List<X509Certificate> certificates() throws FileSystemException {
         List<X509Certificate> certificates = new ArrayList<>();
         Matcher block = CERTIFICATE.matcher(text);

@@ -14,7 +14,7 @@ final class ProxyChecksum {
     private static final int VERSION_2_PROXY = 0x21;
     private static final int CRC32C_TYPE = 3;
 
-    /** A field's type and length. */
+    /** The size of a field's type and length. */
     private static final int FIELD_HEAD_BYTES = 3;
 
     private ProxyChecksum() {}
@@ -49,7 +49,7 @@ final class ProxyChecksum {
         };
     }
 
-    /** The checksum covers the whole header, with zeros in its own place. */
+    /** The checksum covers the whole header, with the checksum field set to zero. */
     private static int checksum(byte[] header, int valueAt) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.wrap(header).putInt(valueAt, 0));

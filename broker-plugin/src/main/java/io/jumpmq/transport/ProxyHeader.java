@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads the PROXY protocol header, version 1 or 2, that precedes a client's own bytes, and then leaves the pipeline. */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure shows as the end of the channel.
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel.
 final class ProxyHeader extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.connection");
 
@@ -38,7 +38,7 @@ final class ProxyHeader extends ChannelInboundHandlerAdapter {
     /**
      * Awaits the header on a new socket.
      *
-     * @param then adds the handlers of the client's own bytes
+     * @param then adds the handlers for the bytes that follow the header
      */
     static void await(Channel channel, long timeoutMillis, Runnable then) {
         channel.pipeline().addLast(new Decoder(), new ProxyHeader(channel, timeoutMillis, then));
@@ -76,7 +76,9 @@ final class ProxyHeader extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof HAProxyProtocolException) {
-            refuse("invalid PROXY protocol header"); // The decoder's message quotes the client's bytes.
+            refuse(
+                    "invalid PROXY protocol header"); // The decoder's message is not logged, because it quotes the
+                                                      // client's bytes.
         } else {
             ctx.close();
         }

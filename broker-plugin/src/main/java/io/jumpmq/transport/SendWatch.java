@@ -4,35 +4,38 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 
 /**
- * Notices that a client does not read: something waits to be sent, and not one byte of it has left for a while. One that is
- * slow but reads makes progress. Belongs to the connection's event loop.
+ * Detects a client that has stopped reading: output is pending, and no byte of it has been sent within the timeout. A
+ * client that reads slowly is not affected. Used only on the connection's event loop.
  */
 final class SendWatch {
     private final long timeoutMillis;
     private boolean waiting;
     private long sinceMillis;
 
-    // Where the socket's output stood then: in which buffer, and how much of that had left.
+    // The socket's output position at the last progress: the current buffer, and how many of its bytes were sent.
     private int buffer;
     private long sentBytes;
 
-    /** A watch; 0: it never notices anything. */
+    /** Creates a watch. A timeout of 0 disables it. */
     SendWatch(long timeoutMillis) {
         this.timeoutMillis = timeoutMillis;
     }
 
-    /** How much has to leave before the socket takes more; 0 once its output has ended, where the channel itself says 2⁶³ − 1. */
+    /**
+     * How many bytes must be sent before the channel is writable again. Returns 0 after the output is shut down, when
+     * the channel itself reports 2⁶³ − 1.
+     */
     static long excessBytes(Channel channel) {
         ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();
         return output == null ? 0 : output.bytesBeforeWritable();
     }
 
-    /** Starts the timeout anew. */
+    /** Restarts the timeout. */
     void restart() {
         waiting = false;
     }
 
-    /** Whether nothing has left for too long. To be asked about every second. */
+    /** Whether pending output has made no progress within the timeout. Call it about once a second. */
     boolean isStuck(Channel channel, long nowMillis) {
         ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();
         if (timeoutMillis == 0 || output == null || output.isEmpty()) {

@@ -7,7 +7,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** An event loop of Netty's with {@link LoopSockets}, and a thread of its own. */
+/** A Netty event loop with {@link LoopSockets} and its own thread. */
 class SocketLoop extends FairLoop {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -17,10 +17,10 @@ class SocketLoop extends FairLoop {
     private volatile long threadId;
 
     /**
-     * What all loops of a group are made of.
+     * The constructor arguments that all loops of a group share.
      *
-     * @param threads starts one for each task
-     * @param onFatal told of what ends a thread
+     * @param threads starts a thread for each task
+     * @param onFatal receives an error that ends a thread
      */
     record Parts(IoEventLoopGroup group, Executor threads, IoHandlerFactory selectors, Consumer<Throwable> onFatal) {}
 
@@ -28,7 +28,7 @@ class SocketLoop extends FairLoop {
         super(parts.group, parts.threads, loop -> new LoopSockets(parts.selectors.newHandler(loop), parts.onFatal));
     }
 
-    /** Whether this Java tells how long threads work. */
+    /** Whether this JVM measures the CPU time of threads. */
     static boolean isTimed() {
         return THREADS.isThreadCpuTimeSupported() && THREADS.isThreadCpuTimeEnabled();
     }
@@ -41,7 +41,9 @@ class SocketLoop extends FairLoop {
         return (LoopSockets) ioHandler();
     }
 
-    /** How long its own thread has worked, in nanoseconds of a processor, if threads {@linkplain #isTimed are timed}. Any thread. */
+    /**
+     * The CPU time of this loop's own thread in nanoseconds, if the JVM {@linkplain #isTimed measures it}. Thread-safe.
+     */
     final long busyNanos() {
         long id = threadId;
         return id == 0 ? 0 : THREADS.getThreadCpuTime(id);

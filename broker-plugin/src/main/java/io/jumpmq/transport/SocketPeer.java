@@ -12,19 +12,22 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** A client as its socket knows it. What it has shown is there as soon as anything else can be read from it. */
+/**
+ * A client's addresses and TLS details, read from its socket. Its certificate is available before its first application
+ * bytes.
+ */
 record SocketPeer(Channel channel) implements Peer {
     private static final AttributeKey<InetSocketAddress> SOURCE = AttributeKey.valueOf(SocketPeer.class, "source");
     private static final AttributeKey<InetSocketAddress> DESTINATION =
             AttributeKey.valueOf(SocketPeer.class, "destination");
 
-    /** Notes the addresses that a PROXY protocol header reports. */
+    /** Records the addresses that a PROXY protocol header reports. */
     void proxied(InetSocketAddress source, InetSocketAddress destination) {
         channel.attr(SOURCE).set(source);
         channel.attr(DESTINATION).set(destination);
     }
 
-    /** The client's end of its connection. */
+    /** The client's address. */
     InetSocketAddress source() {
         return channel.hasAttr(SOURCE) ? channel.attr(SOURCE).get() : (InetSocketAddress) channel.remoteAddress();
     }
@@ -41,7 +44,7 @@ record SocketPeer(Channel channel) implements Peer {
         return source().getAddress();
     }
 
-    /** The loopback address in a header from another machine is not this machine's. */
+    /** A loopback address in a PROXY header does not count as local if the proxy runs on another machine. */
     @Override
     public boolean isLocal() {
         return address().isLoopbackAddress()
@@ -59,7 +62,7 @@ record SocketPeer(Channel channel) implements Peer {
         try {
             return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
         } catch (SSLPeerUnverifiedException e) {
-            return null; // It was not asked for one, or had none.
+            return null; // The client was not asked for a certificate, or had none.
         }
     }
 
@@ -68,7 +71,7 @@ record SocketPeer(Channel channel) implements Peer {
         return tls == null ? null : tls.engine().getSession();
     }
 
-    /** For operators. */
+    /** The TLS details that the management API shows; null without TLS. */
     ConnectionInfo.@Nullable Tls tls() {
         SSLSession session = session();
         return session == null

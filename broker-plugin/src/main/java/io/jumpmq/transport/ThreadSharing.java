@@ -4,14 +4,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether one thread does for all loops. They spread soon when it gets busy, and come together again only after a while in
- * which all of them had clearly less to do than that. Not thread-safe; it has no clock of its own.
+ * Decides whether one thread runs all event loops. The loops move to their own threads soon after the shared thread
+ * gets busy. They share a thread again only after a longer period of clearly lower load. Not thread-safe; the caller
+ * passes the time.
  */
 final class ThreadSharing {
     private static final long SPREAD_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long SHARE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    // Parts of one processor.
+    // The load thresholds, as fractions of one core.
     private static final double BUSY = 0.7;
     private static final double CALM = 0.5;
 
@@ -21,16 +22,16 @@ final class ThreadSharing {
     private long busyBefore;
 
     /**
-     * Loops begin on one thread.
+     * The loops start on one thread.
      *
-     * @param busyNanos how long all their threads have worked, in nanoseconds of a processor
+     * @param busyNanos supplies the total CPU time of all loop threads
      */
     ThreadSharing(LongSupplier busyNanos, long nowNanos) {
         this.busyNanos = busyNanos;
         this.since = nowNanos;
     }
 
-    /** To be asked in each round. */
+    /** Call this in each round. */
     boolean isShared(long nowNanos) {
         long passed = nowNanos - since;
         if (passed >= (isShared ? SPREAD_AFTER_NANOS : SHARE_AFTER_NANOS)) {

@@ -9,8 +9,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A tick a second for each connection of a loop. They have it in groups: a timer for each would wake the loop for each, and one for all
- * would keep messages waiting until thousands are through. For the thread that runs the loop.
+ * Gives each connection of a loop one tick per second. Connections share timers in groups: a timer per connection would
+ * wake the loop too often, and a single timer would delay messages while thousands of ticks run. Only the thread that
+ * runs the loop may use it.
  */
 final class Ticks {
     static final int GROUP_SIZE = 64;
@@ -22,7 +23,10 @@ final class Ticks {
         this.loop = loop;
     }
 
-    /** Runs something every second, first within one, until it is removed from the group that is returned. It must not throw. */
+    /**
+     * Runs a task every second, starting within one second, until it is removed from the returned group. The task must
+     * not throw.
+     */
     Group add(Runnable tick) {
         if (withRoom.isEmpty()) {
             withRoom.add(new Group());
@@ -35,19 +39,19 @@ final class Ticks {
         return group;
     }
 
-    /** Those that share a timer. */
+    /** The ticks that share one timer. */
     final class Group {
         private final List<Runnable> members = new ArrayList<>(GROUP_SIZE);
         private final Future<?> timer = loop.scheduleAtFixedRate(this::tick, 1, 1, TimeUnit.SECONDS);
 
-        /** From the last, so that one may remove itself. */
+        /** Iterates backwards, so that a tick may remove itself. */
         private void tick() {
             for (int i = members.size() - 1; i >= 0; i--) {
                 members.get(i).run();
             }
         }
 
-        /** No more ticks for it, if it still has any. Not within another one's tick. */
+        /** Removes a tick if it is present. Must not be called from another member's tick. */
         void remove(Runnable tick) {
             if (!members.remove(tick)) {
                 return;

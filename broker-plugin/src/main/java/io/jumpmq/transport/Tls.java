@@ -67,12 +67,13 @@ public final class Tls {
     /**
      * Reads the files, for TLS 1.2 and 1.3 with Java's cipher suites.
      *
-     * @param certificates the server's chain, PEM
-     * @param key its unencrypted private key, PEM
-     * @param authorities whose clients' certificates are trusted, PEM; null: those that Java trusts
-     * @param verify whether certificates that clients show are checked
-     * @param require whether they must show one
-     * @throws FileSystemException naming the file that is not as it should be
+     * @param certificates the server's chain, in PEM format
+     * @param key its unencrypted private key, in PEM format
+     * @param authorities the CAs that client certificates are verified against, in PEM format; null for Java's default
+     *     CAs
+     * @param verify whether client certificates are verified
+     * @param require whether clients must present a certificate
+     * @throws FileSystemException naming the file that cannot be used
      */
     public static Tls load(Path certificates, Path key, @Nullable Path authorities, boolean verify, boolean require)
             throws FileSystemException {
@@ -171,12 +172,12 @@ public final class Tls {
         return loaded.expiry();
     }
 
-    /** What the server shows. */
+    /** The chain that the server presents. */
     public Chain certificates() {
         return loaded.own;
     }
 
-    /** Whose clients' certificates are trusted; null: those that Java trusts. */
+    /** The CAs that client certificates are verified against; null for Java's default CAs. */
     public @Nullable Chain authorities() {
         return loaded.authorities;
     }
@@ -197,12 +198,12 @@ public final class Tls {
         return engine.getSSLParameters();
     }
 
-    /** Its engines have the {@link #parameters} and the latest certificates. */
+    /** A context whose engines use the {@link #parameters} and the latest certificates. */
     public SSLContext context() {
         return context;
     }
 
-    /** Protocols, cipher suites, and whether clients have to show a certificate. */
+    /** The protocols, the cipher suites, and whether clients must present a certificate. */
     public SSLParameters parameters() {
         return parameters;
     }

@@ -24,7 +24,7 @@ final class TlsAcceptor implements AutoCloseable {
     private final Tls tls;
     private PrivateKeyEntry identity;
 
-    /** Made from {@link #identity}; null: connections use Java's TLS. */
+    /** Created from {@link #identity}; null if connections use Java's TLS. */
     private @Nullable SslContext boringSsl;
 
     private String provider = "";
@@ -39,7 +39,10 @@ final class TlsAcceptor implements AutoCloseable {
         String chosen = "BoringSSL";
         try {
             boringSsl = BoringSsl.serverContext(tls.settings(), identity, tls.permitted());
-        } catch (SSLException | LinkageError e) { // An application may bring a version that does not fit Netty's.
+        } catch (SSLException
+                | LinkageError
+                        e) { // An embedding application may supply a native library version that does not match
+                             // Netty's.
             chosen = "Java's TLS (" + e.getMessage() + ")";
         }
         if (!chosen.equals(provider)) {

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param certificates the node's own chain, in PEM format
  * @param key its private key, in PEM format
  * @param password decrypts the key, if that is encrypted
- * @param authorities the CAs that peers are verified against, in PEM format; null: those that Java trusts
+ * @param authorities the CAs that peers are verified against, in PEM format; null for Java's default CAs
  * @param depth the most intermediate certificates in a peer's chain
- * @param partialChain whether one of the authorities is trusted although its root CA is not among them, or as a
- *     peer's own self-signed certificate
+ * @param partialChain whether a listed certificate is trusted even if its root CA is not listed, or if it is a peer's
+ *     own self-signed certificate
  */
 public record TlsSettings(
         Path certificates,
@@ -29,7 +29,7 @@ public record TlsSettings(
     /** As in RabbitMQ. */
     static final int DEFAULT_DEPTH = 10;
 
-    /** With authorities that need no root CA, as is usual in Java. */
+    /** Creates settings that trust the listed authorities without their root CA, as Java usually does. */
     public TlsSettings(
             Path certificates,
             Path key,
@@ -47,7 +47,7 @@ public record TlsSettings(
         OPTIONAL,
         REQUIRED;
 
-        /** From {@code verify = verify_peer} and {@code fail_if_no_peer_cert}. */
+        /** Maps the settings {@code verify = verify_peer} and {@code fail_if_no_peer_cert} to a mode. */
         public static ClientCertificate of(boolean verify, boolean require) {
             if (!verify) {
                 return NOT_REQUESTED;

@@ -82,7 +82,7 @@ final class UnreadBytes {
         if (!in.isReadable()) {
             clear();
         } else if (in.capacity() > 2 * in.readableBytes()) {
-            // A buffer of its own, so that the large one goes back to its pool.
+            // The remainder is copied to a small buffer, so that the large one returns to its pool.
             first = in.alloc().buffer(in.readableBytes() * 2).writeBytes(in);
             in.release();
         }

@@ -1,15 +1,18 @@
 package io.jumpmq.value;
 
-/** Something that is answered by closing a channel or a connection. Without a stack trace: it is an answer, not a defect. */
+/**
+ * An error that the broker reports by closing a channel or a connection. It has no stack trace, because it is a reply
+ * to the client and not a bug.
+ */
 public class AmqpException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final ReplyCode reply;
 
     /**
-     * An error.
+     * Creates an error.
      *
-     * @param text names the thing and the rule, without the reply code's name
+     * @param text names the object and the violated rule, without the reply code's name
      */
     public AmqpException(ReplyCode reply, String text) {
         super(text, null, false, false);
@@ -20,7 +23,7 @@ public class AmqpException extends RuntimeException {
         return reply;
     }
 
-    /** What the peer is told. */
+    /** The reply text that the client receives. */
     public String replyText() {
         return reply.text(String.valueOf(getMessage()));
     }

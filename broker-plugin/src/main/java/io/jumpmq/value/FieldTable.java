@@ -19,21 +19,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A field table, kept as the bytes it came in, so that it goes out unchanged; decoded when somebody asks. Immutable.
+ * An immutable field table. It keeps the bytes that were received, so that it is sent on unchanged, and decodes them on
+ * demand.
  *
- * <p>Value types are those that RabbitMQ and its clients use (the specification and they differ: see the errata page of
+ * <p>The value types are those of RabbitMQ and its clients, which differ from the specification (see the errata page of
  * RabbitMQ's site): t Boolean, b Byte, B Short, s Short, u Integer, I Integer, i Long, l Long, f Float, d Double, D
  * BigDecimal, S LongString, A List, T Instant (seconds), F FieldTable, V null, x byte[].
  */
 public final class FieldTable {
     public static final FieldTable EMPTY = new FieldTable(new byte[0], Map.of());
 
-    /** Deeper nesting is no data but an attack on the stack. */
+    /** Limits nesting, so that a malicious table cannot overflow the stack. */
     private static final int MAX_DEPTH = 32;
 
     private static final int CHANGES_ROOM = 256;
 
-    /** A decimal's places behind the point take one octet. */
+    /** A decimal's scale is encoded in one octet. */
     private static final int MAX_SCALE = 255;
 
     private final byte[] bytes;
@@ -45,9 +46,9 @@ public final class FieldTable {
     }
 
     /**
-     * Reads a table with its length.
+     * Reads a length-prefixed table.
      *
-     * @throws AmqpException when it is malformed
+     * @throws AmqpException if it is malformed
      */
     public static FieldTable read(ByteBuf in) {
         long length = in.readUnsignedInt();
@@ -62,7 +63,10 @@ public final class FieldTable {
         return new FieldTable(bytes, decode(Unpooled.wrappedBuffer(bytes), MAX_DEPTH));
     }
 
-    /** A table of these entries; values of the types above, and String, integers at their width. */
+    /**
+     * Encodes these entries. Values may be Strings or of the types that the class comment lists; integers keep their
+     * width.
+     */
     public static FieldTable of(Map<String, ?> entries) {
         if (entries.isEmpty()) {
             return EMPTY;
@@ -77,12 +81,15 @@ public final class FieldTable {
         return new FieldTable(bytes, decode(Unpooled.wrappedBuffer(bytes), MAX_DEPTH));
     }
 
-    /** The same without what was decoded of it, which takes several times its bytes: for whoever keeps it long and asks little. */
+    /**
+     * Returns a copy without the decoded entries, which take several times the encoded size. Use it for a table that is
+     * kept long and rarely read.
+     */
     public FieldTable undecoded() {
         return isEmpty() ? EMPTY : new FieldTable(bytes, null);
     }
 
-    /** The table with its length. */
+    /** The encoded table, including its length prefix. */
     public byte[] encoded() {
         return ByteBuffer.allocate(Integer.BYTES + bytes.length)
                 .putInt(bytes.length)
@@ -90,7 +97,7 @@ public final class FieldTable {
                 .array();
     }
 
-    /** Writes the table with its length. */
+    /** Writes the table, including its length prefix. */
     public void write(ByteBuf out) {
         out.writeInt(bytes.length);
         out.writeBytes(bytes);
@@ -100,41 +107,41 @@ public final class FieldTable {
         return bytes.length == 0;
     }
 
-    /** How many bytes it takes without its length. */
+    /** The encoded size without the length prefix. */
     public int size() {
         return bytes.length;
     }
 
-    /** Whether there is a value of this name, be it void. */
+    /** Whether the table has an entry with this name, even one whose value is void. */
     public boolean has(String name) {
         return toMap().containsKey(name);
     }
 
-    /** The value of a name; null when there is none, or when it is void. The first of several wins. */
+    /** The value with this name; null if it is missing or void. If a name is repeated, the first entry wins. */
     public @Nullable Object get(String name) {
         return toMap().get(name);
     }
 
-    /** The value of a name when it is a string. */
+    /** The value with this name if it is a string; otherwise null. */
     public @Nullable String text(String name) {
         return get(name) instanceof LongString string ? string.toString() : null;
     }
 
-    /** The same with one more entry, at its end. */
+    /** Returns a copy with this entry at its end. */
     public FieldTable with(String name, Object value) {
         Map<String, @Nullable Object> more = new LinkedHashMap<>(toMap());
         more.put(name, value);
         return of(more);
     }
 
-    /** A table without this name. */
+    /** Returns a copy without this entry. */
     public FieldTable without(String name) {
         return with(Collections.singletonMap(name, null));
     }
 
     /**
-     * A table with other values for some names; null takes a name out. All other entries leave with the octets they came in:
-     * several types of integers become one when they are decoded, and not every time can be.
+     * Returns a copy in which these entries are replaced, or removed if their value is null. All other entries keep
+     * their original bytes, because decoding merges several integer types and cannot represent every timestamp.
      */
     public FieldTable with(Map<String, ? extends @Nullable Object> changes) {
         ByteBuf out = Unpooled.buffer(bytes.length + CHANGES_ROOM);
@@ -153,14 +160,14 @@ public final class FieldTable {
     }
 
     /**
-     * An item of an array and the octets it came in, which it leaves with when it is put into another table.
+     * An array element with its original encoding, which is reused when the element is put into another table.
      *
-     * @param octets type and value
+     * @param octets the encoded type and value
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record Item(byte[] octets, @Nullable Object value) {}
 
-    /** The items of the array of this name; none when there is no array. */
+    /** The elements of the array with this name; empty if there is no such array. */
     public List<Item> items(String name) {
         List<Item> items = new ArrayList<>();
         forEachEntry((entry, value, from, valueFrom, to) -> {
@@ -177,7 +184,7 @@ public final class FieldTable {
         return items;
     }
 
-    /** Is told each entry and where it is: name and value, and the value alone with its type. */
+    /** Receives each entry with the byte offsets of its start, of its value's type octet, and of its end. */
     private interface EntryReader {
         void entry(String name, @Nullable Object value, int from, int valueFrom, int to);
     }
@@ -193,7 +200,7 @@ public final class FieldTable {
         }
     }
 
-    /** All entries in their order. */
+    /** All entries, in table order. */
     public Map<String, @Nullable Object> toMap() {
         Map<String, @Nullable Object> map = decoded;
         if (map == null) {
@@ -203,7 +210,10 @@ public final class FieldTable {
         return map;
     }
 
-    /** Equal when the same names have equal values, whatever the order; integers by value, whatever their width. */
+    /**
+     * Tables are equal if they have equal values under the same names, in any order. Integers of different widths are
+     * compared by value.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof FieldTable that
@@ -291,7 +301,7 @@ public final class FieldTable {
         };
     }
 
-    /** Beyond what Instant can hold there is no time that anybody meant. */
+    /** Clamps a timestamp to the range of Instant; a value outside it cannot be a real time. */
     private static long clamped(long seconds) {
         return Math.max(Instant.MIN.getEpochSecond(), Math.min(Instant.MAX.getEpochSecond(), seconds));
     }
@@ -360,7 +370,7 @@ public final class FieldTable {
         out.writeByte(type).writeInt(bytes.length).writeBytes(bytes);
     }
 
-    /** What a table, or another value like its, is refused with when it makes no sense. */
+    /** The error for a malformed table or field value. */
     public static AmqpException malformed(String what) {
         return new AmqpException(ReplyCode.SYNTAX_ERROR, what);
     }

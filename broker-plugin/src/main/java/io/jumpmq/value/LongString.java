@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A long string in a table: bytes, most often text. */
+/** A long string in a field table: arbitrary bytes, usually text. */
 public final class LongString {
     private final byte[] bytes;
 
-    /** Wraps the bytes, which nobody may change any more. */
+    /** Wraps the bytes without copying them. The caller must not change them afterwards. */
     public LongString(byte[] bytes) {
         this.bytes = bytes;
     }
@@ -29,7 +29,7 @@ public final class LongString {
         return Arrays.hashCode(bytes);
     }
 
-    /** The bytes as UTF-8. */
+    /** The bytes decoded as UTF-8. */
     @Override
     public String toString() {
         return new String(bytes, UTF_8);

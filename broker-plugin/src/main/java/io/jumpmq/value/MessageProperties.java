@@ -3,9 +3,9 @@ package io.jumpmq.value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a publisher says of a message beside its key and its body, in whichever protocol; null where it says nothing.
+ * The properties of a message, independent of the protocol. A property that the publisher did not set is null.
  *
- * @param deliveryMode 2: persistent
+ * @param deliveryMode 2 for persistent
  * @param expiration in milliseconds, as decimal text
  * @param timestamp seconds since 1970
  */
@@ -24,16 +24,15 @@ public record MessageProperties(
         @Nullable String userId,
         @Nullable String appId,
         @Nullable String clusterId) {
-    /** No properties at all. */
     public static final MessageProperties NONE = ofHeaders(null);
 
-    /** Headers alone. */
+    /** Properties that contain only headers. */
     public static MessageProperties ofHeaders(@Nullable FieldTable headers) {
         return new MessageProperties(
                 null, null, headers, null, null, null, null, null, null, null, null, null, null, null);
     }
 
-    /** The same with other headers. */
+    /** Returns a copy with other headers. */
     public MessageProperties with(FieldTable otherHeaders) {
         return new MessageProperties(
                 contentType,

@@ -10,20 +10,23 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Values as Java has them, for code that is to know nothing of protocols. Nothing is lost: equal octets are equal values. */
+/**
+ * Converts field values to plain Java types, for code that must not depend on a protocol. The conversion loses no data:
+ * equal bytes give equal values.
+ */
 public final class PlainValues {
     private static final char REPLACED = '\uFFFD';
 
     private PlainValues() {}
 
-    /** A table's entries in their order. */
+    /** A table's entries, in table order. */
     public static Map<String, @Nullable Object> of(FieldTable table) {
         Map<String, @Nullable Object> plain = new LinkedHashMap<>();
         table.toMap().forEach((name, value) -> plain.put(name, of(value)));
         return Collections.unmodifiableMap(plain);
     }
 
-    /** A table's value: text is a String, or octets if it is not UTF-8, a table is a Map. */
+    /** Converts one value. A long string becomes a String, or bytes if it is not UTF-8; a table becomes a Map. */
     public static @Nullable Object of(@Nullable Object value) {
         if (value instanceof LongString text) {
             return text(text.bytes());
@@ -37,7 +40,10 @@ public final class PlainValues {
         return value;
     }
 
-    /** What is not UTF-8 leaves a mark in the text; only then is it worth looking whether that was there before. */
+    /**
+     * Decoding replaces invalid UTF-8 with U+FFFD, so the slower validity check runs only for text that contains that
+     * character.
+     */
     private static Object text(byte[] bytes) {
         String text = new String(bytes, UTF_8);
         return text.indexOf(REPLACED) < 0 || Arrays.equals(text.getBytes(UTF_8), bytes) ? text : bytes;

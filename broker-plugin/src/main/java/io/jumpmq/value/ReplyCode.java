@@ -1,6 +1,9 @@
 package io.jumpmq.value;
 
-/** The reply codes of AMQP 0-9-1 (section 1.2 of the generated documentation), and what each closes. */
+/**
+ * The reply codes of AMQP 0-9-1 (section 1.2 of the generated documentation), and whether each closes the channel or
+ * the connection.
+ */
 public enum ReplyCode {
     REPLY_SUCCESS(200, false),
     CONTENT_TOO_LARGE(311, false),
@@ -34,12 +37,12 @@ public enum ReplyCode {
         return code;
     }
 
-    /** Whether this ends the connection rather than just a channel. On channel 0 everything does. */
+    /** Whether this error closes the connection rather than just a channel. On channel 0, every error does. */
     public boolean closesConnection() {
         return closesConnection;
     }
 
-    /** What the peer is told: the code's name and an explanation, cut to what a short string holds. */
+    /** The reply text for the client: the code's name and an explanation, truncated to fit a short string. */
     public String text(String explanation) {
         String text = name() + " - " + explanation;
         return ShortString.fits(text) ? text : ShortString.cut(text);

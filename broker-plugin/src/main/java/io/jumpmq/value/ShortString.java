@@ -5,21 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 
-/** Short strings: one octet of length, then up to 255 bytes, UTF-8. */
+/** Reads and writes AMQP short strings: a length octet followed by up to 255 bytes of UTF-8. */
 public final class ShortString {
     public static final int MAX_BYTES = 255;
 
     private static final String MORE = "...";
 
-    /** What a decoder puts where it does not understand. */
+    /** The character that a decoder substitutes for invalid UTF-8. */
     private static final char REPLACEMENT = '\uFFFD';
 
     private ShortString() {}
 
     /**
-     * Reads one.
+     * Reads a short string.
      *
-     * @throws AmqpException when it is not UTF-8
+     * @throws AmqpException if it is not UTF-8
      */
     public static String read(ByteBuf in) {
         int length = in.readUnsignedByte();
@@ -32,9 +32,9 @@ public final class ShortString {
     }
 
     /**
-     * Lets only UTF-8 pass: whatever else became text would not be the same, and could be longer, when it is written.
+     * Rejects invalid UTF-8, because it would be encoded again as different, and possibly more, bytes.
      *
-     * @throws AmqpException when these octets are something else
+     * @throws AmqpException if the bytes are not UTF-8
      */
     private static void requireUtf8(ByteBuf in, int start, int length) {
         if (!ByteBufUtil.isText(in, start, length, UTF_8)) {
@@ -42,7 +42,7 @@ public final class ShortString {
         }
     }
 
-    /** Reads one as it is. */
+    /** Reads a short string as raw bytes. */
     public static byte[] readBytes(ByteBuf in) {
         byte[] bytes = new byte[in.readUnsignedByte()];
         in.readBytes(bytes);
@@ -50,15 +50,15 @@ public final class ShortString {
     }
 
     /**
-     * Writes one.
+     * Writes a short string.
      *
-     * @throws IllegalArgumentException when it is too long
+     * @throws IllegalArgumentException if it is too long
      */
     public static void write(ByteBuf out, String text) {
         write(out, text.getBytes(UTF_8));
     }
 
-    /** Writes one that is encoded already. */
+    /** Writes a short string from its encoded bytes. */
     public static void write(ByteBuf out, byte[] bytes) {
         if (bytes.length > MAX_BYTES) {
             throw new IllegalArgumentException(
@@ -68,12 +68,12 @@ public final class ShortString {
         out.writeBytes(bytes);
     }
 
-    /** Whether it can be written. */
+    /** Whether the text fits into a short string. */
     public static boolean fits(String text) {
         return text.length() <= MAX_BYTES / 3 || text.getBytes(UTF_8).length <= MAX_BYTES;
     }
 
-    /** Of what cannot be written, the longest beginning that can, with a sign that it goes on. */
+    /** Truncates a text that is too long for a short string, and marks the truncation. */
     static String cut(String text) {
         int max = MAX_BYTES - MORE.length();
         int length = Math.min(text.length(), max);

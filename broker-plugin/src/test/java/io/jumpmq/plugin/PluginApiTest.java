@@ -16,12 +16,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Version 1 of the API, as plugins out there were compiled against it: whoever changes it makes another version. */
+/**
+ * Pins version 1 of the API, against which existing plugins were compiled. An incompatible change needs a new version.
+ */
 class PluginApiTest {
     private static final Path DOCUMENT = Path.of("..", "docs", "plugins.md");
 
     @Test
-    void itIsAsItWas() throws Exception {
+    void theSignaturesOfVersion1AreUnchanged() throws Exception {
         try (InputStream in = PluginApiTest.class.getResourceAsStream("api-" + PluginApi.VERSION + ".txt")) {
             String recorded = new String(Objects.requireNonNull(in).readAllBytes(), UTF_8);
             assertThat(String.join("\n", members()) + "\n").isEqualTo(recorded);

@@ -1,4 +1,4 @@
-/** What plugins are written against stays as it is. */
+/** Checks that the plugin API stays compatible. */
 @NullMarked
 package io.jumpmq.plugin;
 

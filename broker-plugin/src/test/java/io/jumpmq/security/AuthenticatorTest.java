@@ -53,14 +53,14 @@ class AuthenticatorTest {
     }
 
     @Test
-    void theRightPasswordLetsIn() {
+    void theRightPasswordIsAccepted() {
         assertThat(plain("\0guest\0secret", HERE).user()).isSameAs(GUEST);
         assertThat(plain("guest\0guest\0secret", HERE).user()).isSameAs(GUEST);
         assertThat(plain("\0anybody\0pass\u00e9", ELSEWHERE).user()).isSameAs(ANYBODY);
     }
 
     @Test
-    void anythingElseDoesNot() {
+    void wrongCredentialsAreRefused() {
         for (String response : new String[] {
             "", "\0", "guest\0secret", "\0guest\0", "\0guest\0Secret", "\0guest\0secret\0", "\0nobody\0secret"
         }) {
@@ -71,7 +71,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void guestIsLetInFromThisMachineOnly() {
+    void guestMayLogInOnlyFromThisMachine() {
         assertThat(plain("\0guest\0secret", ELSEWHERE).user()).isNull();
         assertThat(plain("\0guest\0secret", ELSEWHERE).reason())
                 .contains("can only connect via localhost, not from 10.1.2.3");
@@ -79,7 +79,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void afterTooManyFailuresNoPasswordIsLookedAtWhateverTheMechanism() {
+    void afterTooManyFailuresNoMechanismChecksThePassword() {
         for (int i = 0; i < LoginGuard.MAX_FAILURES; i++) {
             assertThat(plain("\0anybody\0guess " + i, ELSEWHERE).throttled()).isFalse();
         }
@@ -96,7 +96,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void anonymousIsWhomTheSettingsName() {
+    void anonymousLogsInAsTheConfiguredUser() {
         assertThat(authenticator.offeredTo(HERE)).containsExactly(Mechanism.ANONYMOUS, Mechanism.PLAIN);
         byte[] trace = "somebody".getBytes(UTF_8);
         assertThat(authenticator
@@ -120,7 +120,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void amqplainIsAFieldTable() {
+    void amqplainReadsCredentialsFromAFieldTable() {
         byte[] response = amqplain("guest", "secret");
         assertThat(authenticator
                         .authenticate(Mechanism.AMQPLAIN, response, HERE)
@@ -161,7 +161,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void patternsFitAnywhereInTheNameUnlessAnchored() {
+    void patternsMatchAnywhereInTheNameUnlessAnchored() {
         Permission permission = Permission.of("^mine-", "", "orders");
         assertThat(permission.allows(Operation.CONFIGURE, "mine-1")).isTrue();
         assertThat(permission.allows(Operation.CONFIGURE, "not-mine-1")).isFalse();

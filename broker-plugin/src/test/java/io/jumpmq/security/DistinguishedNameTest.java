@@ -6,7 +6,10 @@ import java.util.Map;
 import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
 
-/** Names as {@code rabbitmqctl list_connections peer_cert_subject} writes them: users of RabbitMQ have them. */
+/**
+ * Names must equal the output of {@code rabbitmqctl list_connections peer_cert_subject}, because RabbitMQ installations
+ * use them as user names.
+ */
 class DistinguishedNameTest {
     private static String written(String name) {
         return DistinguishedName.of(new X500Principal(name)).toString();
@@ -20,14 +23,15 @@ class DistinguishedNameTest {
     }
 
     @Test
-    void whatWouldMeanSomethingElseIsEscaped() {
+    void specialCharactersAreEscaped() {
         assertThat(written("CN=\"a,b+c\\\"d;<e>\\\\\"")).isEqualTo("CN=a\\,b\\+c\\\"d\\;\\<e\\>\\\\");
         assertThat(written("CN=\"#1 = first #\"")).isEqualTo("CN=\\#1 = first #");
-        assertThat(written("CN=#0c03207820")).isEqualTo("CN=\\ x\\ "); // In DER, as Java would strip it.
+        assertThat(written("CN=#0c03207820"))
+                .isEqualTo("CN=\\ x\\ "); // The value is given in DER, because Java would strip its spaces.
     }
 
     @Test
-    void whatIsNotAsciiIsBytes() {
+    void nonAsciiCharactersAreWrittenAsEscapedBytes() {
         assertThat(written("CN=J\u00f6rg~")).isEqualTo("CN=J\\C3\\B6rg\\7E");
     }
 

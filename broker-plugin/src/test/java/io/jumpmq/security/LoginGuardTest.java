@@ -26,14 +26,14 @@ class LoginGuardTest {
     }
 
     @Test
-    void whoeverGuessesWaits() {
+    void tooManyFailedLoginsAreThrottled() {
         assertThat(guard.admits(here, "anna")).isFalse();
         now += MINUTE;
         assertThat(guard.admits(here, "anna")).isFalse();
     }
 
     @Test
-    void aMinuteLaterAllIsForgotten() {
+    void failuresExpireAfterAMinute() {
         now += MINUTE + 1;
         assertThat(guard.admits(here, "anna")).isTrue();
         guard.failed(here, "anna");
@@ -41,12 +41,12 @@ class LoginGuardTest {
     }
 
     @Test
-    void othersBehindTheSameProxyDoNotWait() {
+    void otherUsersAtTheSameAddressAreNotThrottled() {
         assertThat(guard.admits(here, "ben")).isTrue();
     }
 
     @Test
-    void theSameUserElsewhereDoesNotWait() {
+    void theSameUserAtAnotherAddressIsNotThrottled() {
         assertThat(guard.admits(there, "anna")).isTrue();
     }
 }

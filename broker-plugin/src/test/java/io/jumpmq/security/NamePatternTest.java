@@ -7,13 +7,13 @@ import java.util.regex.PatternSyntaxException;
 import org.junit.jupiter.api.Test;
 
 class NamePatternTest {
-    /** Java's engine would take longer for this than the sun has. */
+    /** A pattern with catastrophic backtracking in Java's engine. */
     private static final String COSTLY = "^(a+)+\\1b$";
 
     private static final String NAME = "a".repeat(255);
 
     @Test
-    void itIsFoundAnywhere() throws Exception {
+    void aPatternMatchesAnywhereInTheName() throws Exception {
         NamePattern pattern = NamePattern.of("order|bill");
         assertThat(pattern.fits("new.orders")).isTrue();
         assertThat(pattern.search("bills")).isTrue();
@@ -22,7 +22,7 @@ class NamePatternTest {
     }
 
     @Test
-    void whatTakesTooLongDoesNotFit() {
+    void aMatchThatExceedsTheStepLimitFails() {
         NamePattern pattern = NamePattern.of(COSTLY);
         assertThat(pattern.fits(NAME)).isFalse();
         assertThatThrownBy(() -> pattern.search(NAME))
@@ -34,7 +34,7 @@ class NamePatternTest {
     }
 
     @Test
-    void whatIsTooLongIsRefused() {
+    void aPatternThatIsTooLongIsRefused() {
         assertThatThrownBy(() -> NamePattern.of("a".repeat(NamePattern.MAX_CHARACTERS + 1)))
                 .isInstanceOf(PatternSyntaxException.class)
                 .hasMessageStartingWith("the pattern is longer than 4096 characters");

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Patterns mean what PCRE says they mean, or are refused; each line was tried with PCRE. */
+/** A pattern either matches as it does in PCRE, or is refused. Each case was checked against PCRE. */
 class PcreSyntaxTest {
     @ParameterizedTest
     @CsvSource(quoteCharacter = '"', delimiter = ' ', textBlock = """
@@ -61,7 +61,7 @@ class PcreSyntaxTest {
             ^a\\.b$ a.b axb
             ^#a$ #a a
             """)
-    void aPatternFitsWhatPcreSaysAndNothingElse(String pattern, String fits, String doesNot) {
+    void aPatternMatchesTheSameNamesAsInPcre(String pattern, String fits, String doesNot) {
         NamePattern compiled = NamePattern.of(pattern);
         assertThat(compiled.fits(fits)).as("%s fits %s", pattern, fits).isTrue();
         assertThat(compiled.fits(doesNot)).as("%s fits %s", pattern, doesNot).isFalse();
@@ -111,7 +111,7 @@ class PcreSyntaxTest {
                 "(",
                 ")"
             })
-    void whatPcreOrJavaDoesNotKnowIsRefused(String pattern) {
+    void syntaxThatPcreOrJavaLacksIsRefused(String pattern) {
         assertThatThrownBy(() -> NamePattern.of(pattern)).isInstanceOf(PatternSyntaxException.class);
     }
 }

@@ -47,7 +47,7 @@ class ScopeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"openid", "read:*", "read:*/*/*/*", "delete:*/*", "read:%zz/*"})
-    void otherTextsAreNoPermission(String text) {
+    void otherScopesAreNotParsedAsPermissions(String text) {
         assertThat(Scope.parse(text)).isEmpty();
     }
 }

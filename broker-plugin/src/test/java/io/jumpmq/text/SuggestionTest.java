@@ -9,7 +9,7 @@ class SuggestionTest {
     private static final List<String> KNOWN = List.of("show", "set", "--format", "list_queues", "list_users");
 
     @Test
-    void theNearestWordIsMeant() {
+    void suggestsTheNearestWord() {
         assertThat(Suggestion.of("sohw", KNOWN)).isEqualTo("; did you mean 'show'?");
         assertThat(Suggestion.of("--fromat", KNOWN)).contains("'--format'");
         assertThat(Suggestion.of("list_quues", KNOWN)).contains("'list_queues'");
@@ -17,14 +17,14 @@ class SuggestionTest {
     }
 
     @Test
-    void whatIsFarFromAllMeansNothingKnown() {
+    void suggestsNothingIfNoWordIsNear() {
         assertThat(Suggestion.of("delete", KNOWN)).isEmpty();
         assertThat(Suggestion.of("", KNOWN)).isEmpty();
         assertThat(Suggestion.of("x", List.of())).isEmpty();
     }
 
     @Test
-    void theDistanceCountsLetters() {
+    void theDistanceCountsSingleLetterEdits() {
         assertThat(Suggestion.distance("queue", "queue")).isZero();
         assertThat(Suggestion.distance("queue", "quue")).isEqualTo(1);
         assertThat(Suggestion.distance("queue", "qeueu")).isEqualTo(2);

@@ -56,7 +56,7 @@ class TextReadingTest {
     }
 
     @Test
-    void marksOfConcatenatedFilesAndCtrlZAreNotText() throws IOException {
+    void byteOrderMarksOfConcatenatedFilesAndCtrlZAreDropped() throws IOException {
         byte[] content = "\uFEFFa\r\n\uFEFFb\r\n\u001A".getBytes(UTF_8);
         assertThat(streamed(content)).containsExactly("a", "b");
         assertThat(TextFile.of(content).lines()).extracting(TextFile.Line::text).containsExactly("a", "b");
@@ -68,7 +68,7 @@ class TextReadingTest {
     }
 
     @Test
-    void aStrayByteIsReportedWithItsPlaceAndWithoutTheContent() throws IOException {
+    void anInvalidByteIsReportedWithItsPositionAndWithoutTheContent() throws IOException {
         TextFile file = TextFile.of("fine\nsüß\n".getBytes(ISO_8859_1));
         assertThat(file.lines().get(0).strictText()).isEqualTo("fine");
         assertThatThrownBy(file::text).hasMessage("line 2, column 2 is not UTF-8: save the file as UTF-8");
@@ -93,7 +93,7 @@ class TextReadingTest {
     }
 
     @Test
-    @SuppressWarnings("InputStreamSlowMultibyteRead") // Two bytes.
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // The test reads only two bytes.
     void aShortTypedLineIsReadWithoutWaitingForMore() throws IOException {
         InputStream terminal = new ByteArrayInputStream("x\n".getBytes(UTF_8)) {
             @Override

@@ -13,9 +13,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class EventLoopsTest {
-    /** The store's last words must not look like its failure: what was acknowledged would come back then. */
+    /**
+     * A late notification from the store must not throw. The store would treat that as its own failure, and
+     * acknowledged messages would be redelivered after the restart.
+     */
     @Test
-    void whatIsToldToALoopThatHasStoppedIsLost() {
+    void aStoppedLoopDropsMessagesWithoutThrowing() {
         EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), defect -> {});
         Loop loop = loops.loops().get(0);
         loops.close();
@@ -24,7 +27,7 @@ class EventLoopsTest {
 
     /** An acknowledgement goes from its channel's loop to its queue's. */
     @Test
-    void whatLoopsTellEachOtherIsDoneWhenTheyHaveSettled() {
+    void settleWaitsForMessagesBetweenLoops() {
         try (EventLoops loops = new EventLoops(2, SteadyClock.ofMachine(), defect -> {})) {
             Loop channel = loops.loops().get(0);
             Loop queue = loops.loops().get(1);
@@ -40,7 +43,7 @@ class EventLoopsTest {
     }
 
     @Test
-    void settlingDoesNotWaitForEver() throws InterruptedException {
+    void settleTimesOut() throws InterruptedException {
         CountDownLatch free = new CountDownLatch(1);
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), defect -> {})) {
             loops.loops().get(0).submit(EventLoopsTest::await, free);
@@ -59,7 +62,7 @@ class EventLoopsTest {
     }
 
     @Test
-    void whereMemoryRunsOutInALoopsOwnWorkTheProcessIsToldToEnd() throws Exception {
+    void anOutOfMemoryErrorOnALoopShutsTheBrokerDown() throws Exception {
         CompletableFuture<Throwable> told = new CompletableFuture<>();
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), told::complete)) {
             loops.loops()

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Real threads and sockets; the test says when loops share a thread. */
+/** Uses real threads and sockets. Each test decides when the loops share a thread. */
 @EnabledOnOs(OS.LINUX)
 @SuppressWarnings("FutureReturnValueIgnored")
 class GuestLoopTest {
@@ -43,7 +43,7 @@ class GuestLoopTest {
         assertThat(defects).isEmpty();
     }
 
-    /** Returns when they do. */
+    /** Tells the loops whether to share a thread, and waits until they have switched. */
     private void share(boolean shared) throws Exception {
         isShared = shared;
         while (threads() != (shared ? 1 : LOOPS)) {
@@ -59,7 +59,7 @@ class GuestLoopTest {
         return threads.size();
     }
 
-    /** To a server on the guest, which sends back what it reads. */
+    /** Connects to an echo server on the guest loop. */
     private Socket connect() throws IOException, InterruptedException {
         return LoopbackServer.connect(loops.thread(guest), accepted, (context, read) -> {
             reads.incrementAndGet();
@@ -67,7 +67,7 @@ class GuestLoopTest {
         });
     }
 
-    /** All is sent before any is read, so that the server waits to write, too. */
+    /** The client sends everything before it reads, so the server also has pending writes. */
     @Test
     void noByteIsLostWhileThreadsChange() throws Exception {
         byte[] sent = new byte[16 << 20];
@@ -115,7 +115,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void aSocketThatIsNotReadStaysSo() throws Exception {
+    void suspendedReadsStaySuspendedWhileThreadsChange() throws Exception {
         try (Socket socket = connect()) {
             Channel channel = accepted.get();
             channel.eventLoop()
@@ -148,7 +148,7 @@ class GuestLoopTest {
         assertThat(received).hasSize(count).isSorted();
     }
 
-    /** The host has a timer of its own far ahead, or it would look once a second. */
+    /** The host gets a distant timer of its own, because without one it would wake every second anyway. */
     @Test
     void aGuestsTimerWakesItsHost() throws Exception {
         Loop host = loops.loops().get(0);

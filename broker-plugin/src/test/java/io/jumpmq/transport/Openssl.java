@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes keys and certificates in a directory, with the tool that operators use. */
+/** Creates keys and certificates in a directory with the {@code openssl} command, as operators do. */
 public record Openssl(Path directory) {
     private static final String NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
 
-    /** Runs it with arguments that are separated by spaces. */
+    /** Runs {@code openssl} with space-separated arguments. */
     public void run(String arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of("openssl"));
         command.addAll(List.of(arguments.split(" ", -1)));
@@ -30,7 +30,7 @@ public record Openssl(Path directory) {
         run(request(name));
     }
 
-    /** The same, signed by another certificate. */
+    /** As {@link #selfSigned}, but signed by another certificate. */
     public void signed(String name, String issuer) throws Exception {
         run(request(name) + " -CA " + issuer + ".crt -CAkey " + issuer + ".key");
     }
@@ -44,7 +44,7 @@ public record Openssl(Path directory) {
         return directory.resolve(name);
     }
 
-    /** Writes a file with the content of others. */
+    /** Concatenates files into a new one. */
     public Path concatenate(String target, String... sources) throws IOException {
         StringBuilder text = new StringBuilder();
         for (String source : sources) {
@@ -53,7 +53,7 @@ public record Openssl(Path directory) {
         return Files.writeString(file(target), text);
     }
 
-    /** Shows NAME.crt, and trusts AUTHORITY.crt. */
+    /** TLS that presents NAME.crt and trusts AUTHORITY.crt. */
     public Tls tls(String name, String authority) throws IOException {
         return Tls.load(file(name + ".crt"), file(name + ".key"), file(authority + ".crt"), false, false);
     }

@@ -9,13 +9,13 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-@SuppressWarnings("FutureReturnValueIgnored") // What is written stays in the buffer: that is what this is about.
+@SuppressWarnings("FutureReturnValueIgnored") // The tests leave writes pending on purpose.
 class SendWatchTest {
     private static final long TIMEOUT = 30_000;
 
     private final SendWatch watch = new SendWatch(TIMEOUT);
 
-    /** A socket of which a test says how much it takes. */
+    /** A fake socket. The test decides how many bytes it accepts. */
     private static final class Socket extends EmbeddedChannel {
         long room;
 
@@ -46,7 +46,7 @@ class SendWatchTest {
     }
 
     @Test
-    void aSocketWhoseOutputHasEndedHoldsNothing() {
+    void aClosedSocketHasNoExcessBytes() {
         send(1 << 20);
         assertThat(SendWatch.excessBytes(socket)).isBetween(1L << 19, 1L << 20);
         socket.unsafe().close(socket.newPromise());
@@ -54,22 +54,22 @@ class SendWatchTest {
     }
 
     @Test
-    void whoHasNothingToReadIsNeverStuck() {
+    void aClientWithoutPendingOutputIsNeverStuck() {
         assertThat(isStuck(0)).isFalse();
         assertThat(isStuck(10 * TIMEOUT)).isFalse();
     }
 
     @Test
-    void whoTakesNoByteIsStuckAfterTheTimeout() {
+    void aClientThatReadsNothingIsStuckAfterTheTimeout() {
         send(1000);
         assertThat(isStuck(1_000)).isFalse();
-        send(1000); // What comes behind it is no progress.
+        send(1000); // Queuing more output is not progress.
         assertThat(isStuck(1_000 + TIMEOUT - 1)).isFalse();
         assertThat(isStuck(1_000 + TIMEOUT)).isTrue();
     }
 
     @Test
-    void whoTakesAByteNowAndThenIsNotStuck() {
+    void aClientThatReadsSlowlyIsNotStuck() {
         send(1000);
         for (long now = 0; now < 20 * TIMEOUT; now += TIMEOUT / 2) {
             assertThat(isStuck(now)).isFalse();
@@ -80,7 +80,7 @@ class SendWatchTest {
     }
 
     @Test
-    void whoHasCaughtUpBeginsAnew() {
+    void theTimeoutRestartsWhenAClientCatchesUp() {
         send(1000);
         assertThat(isStuck(0)).isFalse();
         socket.take(1000);
@@ -91,7 +91,7 @@ class SendWatchTest {
     }
 
     @Test
-    void withoutATimeoutNobodyIsStuck() {
+    void aZeroTimeoutDisablesTheWatch() {
         SendWatch never = new SendWatch(0);
         send(1000);
         assertThat(never.isStuck(socket, 0)).isFalse();

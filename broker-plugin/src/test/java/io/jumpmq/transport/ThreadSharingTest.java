@@ -11,7 +11,10 @@ class ThreadSharingTest {
     private long busy;
     private final ThreadSharing sharing = new ThreadSharing(() -> busy, now);
 
-    /** For how many of these milliseconds loops share a thread that have work for so many percent of a processor. */
+    /**
+     * Applies a load, in percent of one core, for the given time. Returns for how many milliseconds the loops shared a
+     * thread.
+     */
     private int sharedMillis(int millis, int percent) {
         int shared = 0;
         for (int i = 0; i < millis; i++) {
@@ -23,13 +26,13 @@ class ThreadSharingTest {
     }
 
     @Test
-    void aBurstSpreadsWithinATenthOfASecond() {
+    void aBurstMovesLoopsToTheirOwnThreadsWithinATenthOfASecond() {
         assertThat(sharedMillis(1_020, 5)).isEqualTo(1_020);
         assertThat(sharedMillis(5_000, 100)).isLessThan(100);
     }
 
     @Test
-    void theyComeTogetherAfterASecondOfCalm() {
+    void loopsShareAThreadAgainAfterASecondOfLowLoad() {
         sharedMillis(50, 100);
 
         assertThat(sharedMillis(999, 10)).isZero();
@@ -37,7 +40,7 @@ class ThreadSharingTest {
     }
 
     @Test
-    void aMiddlingLoadStaysWhereItIs() {
+    void aLoadBetweenTheThresholdsKeepsTheCurrentMode() {
         assertThat(sharedMillis(5_000, 60)).isEqualTo(5_000);
         sharedMillis(50, 100);
 

@@ -57,7 +57,7 @@ class TicksTest {
     }
 
     @Test
-    void whoLeavesInItsTickCostsNoOtherOneAndMakesRoom() {
+    void aMemberThatLeavesDuringItsTickSkipsNoOtherAndFreesItsSlot() {
         List<Member> all = members(Ticks.GROUP_SIZE);
         Member leaving = all.get(7);
         leaving.leaves = true;
@@ -69,7 +69,7 @@ class TicksTest {
     }
 
     @Test
-    void theTimerEndsWithItsLastMemberAndTheNextHasANewOne() {
+    void anEmptyGroupCancelsItsTimerAndTheNextMemberStartsANewOne() {
         Member last = new Member();
         last.group.remove(last);
         last.group.remove(last);

@@ -1,4 +1,4 @@
-/** Values of tables. */
+/** Tests of field table values. */
 @NullMarked
 package io.jumpmq.value;
 
