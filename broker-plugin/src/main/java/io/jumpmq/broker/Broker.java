@@ -236,8 +236,8 @@ public final class Broker {
         }
 
         @Override
-        public void queueDrainsChanged(QueueRecord queue) {
-            queues.drainsChanged(queue);
+        public void queueRingWaitsChanged(QueueRecord queue) {
+            queues.ringWaitsChanged(queue);
         }
 
         @Override

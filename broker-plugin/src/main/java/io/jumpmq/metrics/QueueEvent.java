@@ -9,10 +9,10 @@ public sealed interface QueueEvent {
      *
      * @param isUnreachable whether the losing queue did not answer, rather than settle nothing
      */
-    record DrainTimedOut(String exchange, String queue, long timeoutMillis, boolean isUnreachable)
+    record WaitTimedOut(String exchange, String queue, long timeoutMillis, boolean isUnreachable)
             implements QueueEvent {}
 
-    /** As {@link DrainTimedOut}, for the second queue of a chain of waits that fails. All waits behind it have ended too. */
+    /** As {@link WaitTimedOut}, for the second queue of a chain of waits that fails. All waits behind it have ended too. */
     record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
     /** The queue was deleted with unacknowledged deliveries, which the newer messages of an ordered ring may overtake. */

@@ -243,7 +243,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             run(connection::onWritable);
             if (unread.size() > 0) {
                 resume(); // Resumes in a later task, because a reply that was written during decoding may have caused
-                          // this event.
+                // this event.
             }
         }
     }
@@ -266,7 +266,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         Connection ended = connection;
         if (ended != null) {
             loop.run(() -> {
-                runInTurn(() -> unread.drain(ended::onLastBytes));
+                runInTurn(() -> unread.takeAll(ended::onLastBytes));
                 runInTurn(ended::onClosed);
             });
         }

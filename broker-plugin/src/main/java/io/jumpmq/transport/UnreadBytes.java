@@ -89,7 +89,7 @@ final class UnreadBytes {
     }
 
     /** Offers all bytes, possibly none, in one call, and releases them. */
-    void drain(Consumer<ByteBuf> decoder) {
+    void takeAll(Consumer<ByteBuf> decoder) {
         ByteBuf next = second;
         if (first != null && next != null) {
             second = null;

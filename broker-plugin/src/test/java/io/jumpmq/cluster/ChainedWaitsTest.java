@@ -46,7 +46,7 @@ class ChainedWaitsTest extends SimulatedRing {
     }
 
     private List<LostOrder> lostOrders() {
-        return node.vhost().drains().lostOrders(RING);
+        return node.vhost().ringWaits().lostOrders(RING);
     }
 
     @ParameterizedTest
@@ -59,8 +59,8 @@ class ChainedWaitsTest extends SimulatedRing {
         run(1_000 + TIMEOUT_MILLIS / 4);
 
         assertThat(last.held()).containsExactly("e");
-        assertThat(node.vhost().drains().all()).isEmpty();
-        assertThat(events(QueueEvent.DrainTimedOut.class)).hasSize(1);
+        assertThat(node.vhost().ringWaits().all()).isEmpty();
+        assertThat(events(QueueEvent.WaitTimedOut.class)).hasSize(1);
         assertThat(events(QueueEvent.ChainTimedOut.class)).hasSize(1);
     }
 
@@ -92,8 +92,8 @@ class ChainedWaitsTest extends SimulatedRing {
 
         run(TIMEOUT_MILLIS + 300);
 
-        assertThat(node.vhost().drains().all()).isEmpty();
-        assertThat(events(QueueEvent.DrainTimedOut.class)).hasSize(1);
+        assertThat(node.vhost().ringWaits().all()).isEmpty();
+        assertThat(events(QueueEvent.WaitTimedOut.class)).hasSize(1);
         assertThat(lostOrders()).hasSize(4);
     }
 
@@ -120,7 +120,7 @@ class ChainedWaitsTest extends SimulatedRing {
         assertThat(lostOrders()).allMatch(lost -> lost.atMillis() > began);
         lagging.applyAll(
                 CatalogDifference.between(lagging, node.broker().catalog().snapshot()));
-        assertThat(lagging.vhost(VHOST).drains().lostOrders(RING)).isEqualTo(lostOrders());
+        assertThat(lagging.vhost(VHOST).ringWaits().lostOrders(RING)).isEqualTo(lostOrders());
 
         command(new Command.DeleteExchange(VHOST, RING, false));
         assertThat(lostOrders()).isEmpty();

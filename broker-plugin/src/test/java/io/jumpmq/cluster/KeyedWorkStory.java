@@ -488,7 +488,7 @@ final class KeyedWorkStory extends Story {
                 () -> clients.stream().allMatch(client -> client.unanswered() == 0)
                         && running()
                                 .allMatch(node ->
-                                        node.broker().vhost().drains().all().isEmpty()));
+                                        node.broker().vhost().ringWaits().all().isEmpty()));
     }
 
     /** Meanwhile consumers work, and an operator resumes paused keys. */
@@ -541,7 +541,7 @@ final class KeyedWorkStory extends Story {
                 + missing.size() + " missing: " + missing.stream().limit(10).toList() + "\nfirst waits: "
                 + running()
                         .flatMap(node ->
-                                node.broker().vhost().drains().all().stream().limit(1))
+                                node.broker().vhost().ringWaits().all().stream().limit(1))
                         .toList();
     }
 

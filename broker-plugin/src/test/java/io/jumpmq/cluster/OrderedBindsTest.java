@@ -45,7 +45,7 @@ class OrderedBindsTest extends SimulatedRing {
         }
         run(2_000);
 
-        assertThat(node.vhost().drains().all()).isEmpty();
+        assertThat(node.vhost().ringWaits().all()).isEmpty();
         assertThat(changes).as("an unordered bind is one change").isBetween((long) COUNT, 5L * COUNT);
         assertThat(records()).as("state records in the queues' logs").isLessThan(6L * COUNT);
         assertThat(loopMessages() - messagesBefore)

@@ -219,6 +219,6 @@ class OrderedRingClusterTest extends ReplicationScenario {
         assertThat(consumer.held()).isEmpty();
         run(2_000);
         assertThat(consumer.held()).containsExactly("new");
-        assertThat(events).containsExactly(new QueueEvent.DrainTimedOut(RingClient.RING, "a", TIMEOUT_MILLIS, true));
+        assertThat(events).containsExactly(new QueueEvent.WaitTimedOut(RingClient.RING, "a", TIMEOUT_MILLIS, true));
     }
 }

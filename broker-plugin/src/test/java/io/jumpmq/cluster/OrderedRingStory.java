@@ -130,7 +130,7 @@ final class OrderedRingStory extends Story {
             NodeId before = leaders.put(queue.name(), queue.leaderNode().node());
             if (before != null
                     && !before.equals(queue.leaderNode().node())
-                    && !node.broker().vhost().drains().awaitedBy(queue.id()).isEmpty()) {
+                    && !node.broker().vhost().ringWaits().awaitedBy(queue.id()).isEmpty()) {
                 counts.add("new leaders behind a gate");
             }
         }
@@ -220,7 +220,7 @@ final class OrderedRingStory extends Story {
                 && unprocessed().findAny().isEmpty()
                 && cluster.nodes().stream()
                         .allMatch(node -> node.hasBegun()
-                                && node.broker().vhost().drains().all().isEmpty());
+                                && node.broker().vhost().ringWaits().all().isEmpty());
     }
 
     private Stream<String> unprocessed() {
@@ -246,7 +246,7 @@ final class OrderedRingStory extends Story {
                 + cluster.nodes().stream()
                         .filter(ClusteredNode::hasBegun)
                         .flatMap(node ->
-                                node.broker().vhost().drains().all().stream().limit(1))
+                                node.broker().vhost().ringWaits().all().stream().limit(1))
                         .toList();
     }
 

@@ -9,7 +9,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.metrics.QueueEvent;
 import java.io.IOException;
@@ -26,8 +26,8 @@ class OrderedRingTest extends SimulatedRing {
         assertThat(consumer.held()).isEmpty();
         ack(consume("a"), "old");
         ack(consumer, "new");
-        assertThat(node.vhost().drains().all()).isEmpty();
-        assertThat(events(QueueEvent.DrainTimedOut.class)).isEmpty();
+        assertThat(node.vhost().ringWaits().all()).isEmpty();
+        assertThat(events(QueueEvent.WaitTimedOut.class)).isEmpty();
     }
 
     @ParameterizedTest
@@ -43,8 +43,8 @@ class OrderedRingTest extends SimulatedRing {
         run(1_000);
         assertThat(publisher.confirmed).hasSize(2);
         assertThat(gaining.held()).isEmpty();
-        Drain drain = node.vhost().drains().of(RING).get(0);
-        assertThat(node.broker().queues().localQueue(drain.queueId()).messagesBefore(drain.epoch()))
+        RingWait ringWait = node.vhost().ringWaits().of(RING).get(0);
+        assertThat(node.broker().queues().localQueue(ringWait.queueId()).messagesBefore(ringWait.epoch()))
                 .isEqualTo(1);
         ack(losing, "old");
         ack(gaining, "new");
@@ -138,8 +138,8 @@ class OrderedRingTest extends SimulatedRing {
         run(TIMEOUT_MILLIS - 1_000);
         assertThat(b.held()).isEmpty();
         run(2_000);
-        assertThat(events(QueueEvent.DrainTimedOut.class))
-                .containsExactly(new QueueEvent.DrainTimedOut(RING, "a", TIMEOUT_MILLIS, false));
+        assertThat(events(QueueEvent.WaitTimedOut.class))
+                .containsExactly(new QueueEvent.WaitTimedOut(RING, "a", TIMEOUT_MILLIS, false));
         assertThat(c.held()).isEmpty();
         ack(b, "new");
         ack(c, "newest");

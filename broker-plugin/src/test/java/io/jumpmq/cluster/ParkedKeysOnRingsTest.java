@@ -112,7 +112,7 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
 
         ack(b, "new");
         assertThat(events(QueueEvent.PausesLeft.class)).isEmpty();
-        assertThat(node.vhost().drains().lostOrders(RING)).isEmpty();
+        assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
     }
 
     @Test

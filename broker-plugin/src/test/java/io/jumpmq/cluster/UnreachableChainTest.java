@@ -56,7 +56,7 @@ class UnreachableChainTest {
             client.listen();
             return !client.held().isEmpty();
         });
-        assertThat(alive.broker().vhost().drains().lostOrders(RING))
+        assertThat(alive.broker().vhost().ringWaits().lostOrders(RING))
                 .extracting(LostOrder::cause)
                 .contains(LostOrder.Cause.UNREACHABLE);
     }

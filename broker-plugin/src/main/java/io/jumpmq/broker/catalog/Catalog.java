@@ -278,7 +278,7 @@ public final class Catalog {
                     all.add(new Change.RingRestored(vhost.name(), exchange.name(), state));
                 }
             }
-            all.addAll(vhost.drains().snapshot(vhost.name()));
+            all.addAll(vhost.ringWaits().snapshot(vhost.name()));
             vhost.shovels().forEach(shovel -> all.add(new Change.ShovelSet(shovel)));
         }
         return all;

@@ -17,8 +17,8 @@ public interface CatalogObserver {
     /** A queue has other rules than before. */
     void queueSettingsChanged(QueueRecord queue);
 
-    /** A queue has a new epoch, or the oldest change that it waited for has {@linkplain Drain drained}. */
-    default void queueDrainsChanged(QueueRecord queue) {}
+    /** A queue has a new epoch, or the oldest change that it waited for has {@linkplain RingWait drained}. */
+    default void queueRingWaitsChanged(QueueRecord queue) {}
 
     /** A queue has a new epoch, in which it only loses keys. */
     default void queueLostKeys(QueueRecord queue) {}

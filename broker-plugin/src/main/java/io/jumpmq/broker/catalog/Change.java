@@ -176,43 +176,43 @@ public sealed interface Change {
     }
 
     /** An ordered ring has moved keys away from a queue. */
-    record DrainBegun(String vhost, Drain drain) implements Shrinking {
+    record WaitBegun(String vhost, RingWait ringWait) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.drainBegun(this);
+            return visitor.waitBegun(this);
         }
     }
 
-    /** A {@link Drain} has finished, has timed out or was released. */
-    record DrainEnded(String vhost, long queueId, long epoch) implements Shrinking {
+    /** A {@link RingWait} has finished, has timed out or was released. */
+    record WaitEnded(String vhost, long queueId, long epoch) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.drainEnded(this);
+            return visitor.waitEnded(this);
         }
     }
 
     /**
-     * Stands for a {@link DrainBegun} and a {@link QueueEpochRaised} of each of several queues that only lose keys, and
+     * Stands for a {@link WaitBegun} and a {@link QueueEpochRaised} of each of several queues that only lose keys, and
      * all to the same queues.
      */
-    record DrainsBegun(
+    record WaitsBegun(
             String vhost, String exchange, long ringEpoch, long epoch, List<String> losing, List<Long> gaining)
             implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.drainsBegun(this);
+            return visitor.waitsBegun(this);
         }
     }
 
-    /** Stands for a {@link DrainEnded} of each of a queue's drains up to an epoch. */
-    record DrainsEnded(String vhost, long queueId, long epoch) implements Shrinking {
+    /** Stands for a {@link WaitEnded} of each of a queue's drains up to an epoch. */
+    record WaitsEnded(String vhost, long queueId, long epoch) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.drainsEnded(this);
+            return visitor.waitsEnded(this);
         }
     }
 
-    /** An ordered ring gives up a wait. It precedes the end of that {@link Drain}. */
+    /** An ordered ring gives up a wait. It precedes the end of that {@link RingWait}. */
     record OrderLost(String vhost, String exchange, LostOrder lost) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -595,13 +595,13 @@ public sealed interface Change {
 
         R availabilityChanged(AvailabilityChanged change);
 
-        R drainBegun(DrainBegun change);
+        R waitBegun(WaitBegun change);
 
-        R drainEnded(DrainEnded change);
+        R waitEnded(WaitEnded change);
 
-        R drainsBegun(DrainsBegun change);
+        R waitsBegun(WaitsBegun change);
 
-        R drainsEnded(DrainsEnded change);
+        R waitsEnded(WaitsEnded change);
 
         R orderLost(OrderLost change);
 

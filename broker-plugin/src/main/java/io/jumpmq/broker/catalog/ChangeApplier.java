@@ -39,7 +39,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean exchangeDeleted(Change.ExchangeDeleted deleted) {
         vhost(deleted.vhost(), deleted).exchanges.remove(deleted.name());
-        vhost(deleted.vhost(), deleted).drains().exchangeDeleted(deleted.name());
+        vhost(deleted.vhost(), deleted).ringWaits().exchangeDeleted(deleted.name());
         return true;
     }
 
@@ -99,42 +99,42 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
-    public Boolean drainBegun(Change.DrainBegun begun) {
-        vhost(begun.vhost(), begun).drains().begin(begun.drain());
+    public Boolean waitBegun(Change.WaitBegun begun) {
+        vhost(begun.vhost(), begun).ringWaits().begin(begun.ringWait());
         return false;
     }
 
     @Override
-    public Boolean drainEnded(Change.DrainEnded ended) {
-        end(vhost(ended.vhost(), ended).drains(), ended.queueId(), ended.epoch(), ended.epoch());
+    public Boolean waitEnded(Change.WaitEnded ended) {
+        end(vhost(ended.vhost(), ended).ringWaits(), ended.queueId(), ended.epoch(), ended.epoch());
         return false;
     }
 
     @Override
-    public Boolean drainsBegun(Change.DrainsBegun begun) {
+    public Boolean waitsBegun(Change.WaitsBegun begun) {
         VirtualHost vhost = vhost(begun.vhost(), begun);
         for (String name : begun.losing()) {
             QueueRecord queue = vhost.requireQueue(name);
-            vhost.drains()
-                    .begin(new Drain(
+            vhost.ringWaits()
+                    .begin(new RingWait(
                             begun.exchange(), begun.ringEpoch(), begun.epoch(), queue.id(), name, begun.gaining()));
-            vhost.drains().raise(queue, begun.epoch());
+            vhost.ringWaits().raise(queue, begun.epoch());
             observer.queueLostKeys(queue);
         }
         return true;
     }
 
     @Override
-    public Boolean drainsEnded(Change.DrainsEnded ended) {
-        end(vhost(ended.vhost(), ended).drains(), ended.queueId(), 0, ended.epoch());
+    public Boolean waitsEnded(Change.WaitsEnded ended) {
+        end(vhost(ended.vhost(), ended).ringWaits(), ended.queueId(), 0, ended.epoch());
         return false;
     }
 
-    private void end(Drains drains, long queueId, long firstEpoch, long lastEpoch) {
-        for (long id : drains.end(queueId, firstEpoch, lastEpoch)) {
-            QueueRecord gaining = drains.queue(id);
+    private void end(RingWaits ringWaits, long queueId, long firstEpoch, long lastEpoch) {
+        for (long id : ringWaits.end(queueId, firstEpoch, lastEpoch)) {
+            QueueRecord gaining = ringWaits.queue(id);
             if (gaining != null) {
-                observer.queueDrainsChanged(gaining);
+                observer.queueRingWaitsChanged(gaining);
             }
         }
     }
@@ -145,10 +145,10 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         VirtualHost vhost = vhost(change.vhost(), change);
         LostOrder lost = change.lost();
         if (lost.cause().isTimeout()) {
-            vhost.drains().timingOut(lost.queueId(), change.exchange(), lost.ringEpoch());
+            vhost.ringWaits().timingOut(lost.queueId(), change.exchange(), lost.ringEpoch());
         }
         if (vhost.exchange(change.exchange()) != null) {
-            vhost.drains().record(change.exchange(), lost);
+            vhost.ringWaits().record(change.exchange(), lost);
         }
         return false;
     }
@@ -157,8 +157,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean queueEpochRaised(Change.QueueEpochRaised raised) {
         VirtualHost vhost = vhost(raised.vhost(), raised);
         QueueRecord queue = vhost.requireQueue(raised.name());
-        vhost.drains().raise(queue, raised.epoch());
-        observer.queueDrainsChanged(queue);
+        vhost.ringWaits().raise(queue, raised.epoch());
+        observer.queueRingWaitsChanged(queue);
         return true;
     }
 
@@ -167,7 +167,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         QueueRecord queue = vhost(deleted.vhost(), deleted).queues.remove(deleted.name());
         if (queue != null) {
             catalog.deleted(queue);
-            vhost(deleted.vhost(), deleted).drains().deleted(queue);
+            vhost(deleted.vhost(), deleted).ringWaits().deleted(queue);
             queue.delete();
             observer.queueDeleted(queue);
         }

@@ -56,7 +56,7 @@ public final class ClusterRecord {
     /** A member that knows this version resumes with a queue's leader when that requests it. */
     public static final int RESUMPTION_REQUESTS = 5;
 
-    /** Once all members know this version, ordered rings have {@link Drains}, and publishes carry their routes' versions. */
+    /** Once all members know this version, ordered rings have {@link RingWaits}, and publishes carry their routes' versions. */
     public static final int ORDERED_RINGS = 5;
 
     /** From this version on, {@code QueueIds} chooses a new queue's id. */

@@ -148,24 +148,24 @@ public sealed interface Command {
         }
     }
 
-    /** Ends a queue's {@linkplain Drain drains} up to an epoch, because they have finished. */
-    record EndDrains(String vhost, long queueId, long epoch) implements InVirtualHost {
+    /** Ends a queue's {@linkplain RingWait drains} up to an epoch, because they have finished. */
+    record EndWaits(String vhost, long queueId, long epoch) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.endDrains(this);
+            return visitor.endWaits(this);
         }
     }
 
     /**
-     * As {@link EndDrains}, for drains that have timed out.
+     * As {@link EndWaits}, for drains that have timed out.
      *
      * @param endsChain whether the drains that are chained to them end too
      */
-    record TimeOutDrains(String vhost, long queueId, long epoch, boolean isUnreachable, boolean endsChain)
+    record TimeOutWaits(String vhost, long queueId, long epoch, boolean isUnreachable, boolean endsChain)
             implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
-            return visitor.timeOutDrains(this);
+            return visitor.timeOutWaits(this);
         }
     }
 
@@ -181,9 +181,9 @@ public sealed interface Command {
      * Records that messages have left a queue unprocessed while other queues waited for them. It ends no drain, and these may
      * have ended already. Only once all members know {@link ClusterRecord#BOUNDED_WAITS}.
      */
-    record RecordLostOrder(String vhost, List<Drain> drains, LostOrder.Cause cause) implements InVirtualHost {
+    record RecordLostOrder(String vhost, List<RingWait> ringWaits, LostOrder.Cause cause) implements InVirtualHost {
         public RecordLostOrder {
-            drains = List.copyOf(drains);
+            ringWaits = List.copyOf(ringWaits);
         }
 
         @Override
@@ -618,9 +618,9 @@ public sealed interface Command {
 
         R deleteQueue(DeleteQueue command);
 
-        R endDrains(EndDrains command);
+        R endWaits(EndWaits command);
 
-        R timeOutDrains(TimeOutDrains command);
+        R timeOutWaits(TimeOutWaits command);
 
         R releaseRing(ReleaseRing command);
 

@@ -89,7 +89,7 @@ public final class QueueRecord implements Destination {
         return policy;
     }
 
-    /** The {@link Drain#epoch} of the last change in which it gained or lost keys of an ordered ring; else 0. */
+    /** The {@link RingWait#epoch} of the last change in which it gained or lost keys of an ordered ring; else 0. */
     public long epoch() {
         return epoch;
     }

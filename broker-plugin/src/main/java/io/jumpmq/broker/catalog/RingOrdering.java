@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a ring whose changes keep each key in order.
  *
- * @param timeoutMillis a {@link Drain} ends when it has made no progress for this long; 0: never
+ * @param timeoutMillis a {@link RingWait} ends when it has made no progress for this long; 0: never
  */
 public record RingOrdering(long timeoutMillis) {
     public static final RingOrdering DEFAULT = new RingOrdering(30_000);

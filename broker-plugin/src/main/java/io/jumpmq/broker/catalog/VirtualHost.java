@@ -32,7 +32,7 @@ public final class VirtualHost {
     public static final String DEFAULT_EXCHANGE = "";
 
     private final String name;
-    private final Drains drains = new Drains();
+    private final RingWaits ringWaits = new RingWaits();
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
     private volatile boolean isProtected;
@@ -94,13 +94,13 @@ public final class VirtualHost {
     }
 
     /** The unfinished changes of its ordered rings. */
-    public Drains drains() {
-        return drains;
+    public RingWaits ringWaits() {
+        return ringWaits;
     }
 
     /** Whether a queue is on an ordered ring, or has yet to drain after a change of one. */
     public boolean hasOrderedKeys(QueueRecord queue) {
-        return !drains.ofQueue(queue.id()).isEmpty()
+        return !ringWaits.ofQueue(queue.id()).isEmpty()
                 || exchanges().stream()
                         .anyMatch(exchange -> exchange.ordering() != null
                                 && exchange.router() instanceof ConsistentHashRouter ring

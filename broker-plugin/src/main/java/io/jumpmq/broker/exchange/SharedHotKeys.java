@@ -36,18 +36,18 @@ final class SharedHotKeys {
         synchronized (buffer) {
             buffer.add(HotKeys.Key.of(key, hash));
             if (buffer.size() == BATCH) {
-                drain(buffer);
+                merge(buffer);
             }
         }
     }
 
     /** The keys, including all samples so far. Any thread. */
     HotKeys current() {
-        buffers.forEach(this::drain);
+        buffers.forEach(this::merge);
         return keys;
     }
 
-    private void drain(List<HotKeys.Key> buffer) {
+    private void merge(List<HotKeys.Key> buffer) {
         synchronized (buffer) {
             keys.seeAll(buffer);
             buffer.clear();

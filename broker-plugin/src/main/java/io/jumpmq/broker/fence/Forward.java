@@ -5,7 +5,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -61,14 +61,14 @@ final class Forward implements Publication.Settlement {
     }
 
     /** @param version all but the targets' epochs */
-    void sendTo(Target[] newTargets, RouteStamp version, Loop loop) {
+    void sendTo(Target[] newTargets, RouteVersion version, Loop loop) {
         targets = newTargets;
         open = targets.length;
         sent = new Publication[open];
         for (int i = 0; i < sent.length; i++) {
             sent[i] = new Publication(
                     message(), i, publication.unconfirmed(), publication.retriesRefusal(), 1, loop, this);
-            sent[i].routedBy(new RouteStamp(targets[i].epoch(), version.routedAt(), version.round()));
+            sent[i].routedBy(new RouteVersion(targets[i].epoch(), version.routedAt(), version.round()));
             if (publication.isResent()) {
                 sent[i].markResent();
             }
@@ -76,12 +76,12 @@ final class Forward implements Publication.Settlement {
         }
     }
 
-    /** See {@link RouteStamp#STALE}. */
+    /** See {@link RouteVersion#STALE}. */
     void markStale() {
         for (Publication attempt : sent) {
-            RouteStamp stamp = attempt.route();
-            if (stamp.round() != RouteStamp.NO_ROUND) {
-                attempt.routedBy(new RouteStamp(stamp.epoch(), RouteStamp.STALE, stamp.round()));
+            RouteVersion stamp = attempt.route();
+            if (stamp.round() != RouteVersion.NO_ROUND) {
+                attempt.routedBy(new RouteVersion(stamp.epoch(), RouteVersion.STALE, stamp.round()));
             }
         }
     }

@@ -4,7 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 
 /** A node's catalog. It receives every change without asking, so to catch up is to wait. */
 public record NodeRoutes(CatalogActor commands) implements RouteSource {
@@ -26,12 +26,12 @@ public record NodeRoutes(CatalogActor commands) implements RouteSource {
 
     @Override
     public long index() {
-        return RouteStamp.CURRENT;
+        return RouteVersion.CURRENT;
     }
 
     @Override
     public long nextRound() {
-        return RouteStamp.NO_ROUND;
+        return RouteVersion.NO_ROUND;
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.jumpmq.broker.fence;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueuePort;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,7 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
      * One queue of a route.
      *
      * @param ring the name of the ordered ring that chose the queue, if one did
-     * @param epoch see {@link RouteStamp#epoch}
+     * @param epoch see {@link RouteVersion#epoch}
      */
     public record Target(QueuePort queue, @Nullable String ring, long epoch) {
         /** Whether a message that went to this target would be a duplicate at the other. */
@@ -40,7 +40,7 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
         for (int i = 0; i < targets.length; i++) {
             QueueRecord queue = routing.queues().get(i);
             String ring = routing.orderedRingOf(queue);
-            targets[i] = new Target(queue.port(), ring, ring == null ? RouteStamp.CURRENT : queue.epoch());
+            targets[i] = new Target(queue.port(), ring, ring == null ? RouteVersion.CURRENT : queue.epoch());
         }
         return new Route(version, routing.isOrdered(), targets);
     }

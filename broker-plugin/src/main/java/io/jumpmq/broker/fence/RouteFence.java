@@ -5,7 +5,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
 /**
  * Keeps the messages of one publisher to one exchange in order, and routes those again whose route was outdated.
  *
- * <p>A message is sent at once, with a {@link RouteStamp}. Its queue refuses it as {@link PublishOutcome#STALE} if the
+ * <p>A message is sent at once, with a {@link RouteVersion}. Its queue refuses it as {@link PublishOutcome#STALE} if the
  * route is outdated. The fence then holds it, and <i>catches up</i> with the catalog. New messages are held too while
  * they could overtake an earlier one of their key: after a refusal, and when a change gives a message in flight another
  * route, since its refusal may be on the way.
@@ -104,7 +104,8 @@ public final class RouteFence {
         } else if (targets.length == 0) {
             finish(forward);
         } else {
-            RouteStamp stamp = new RouteStamp(RouteStamp.CURRENT, isCurrent ? RouteStamp.CURRENT : index, round);
+            RouteVersion stamp =
+                    new RouteVersion(RouteVersion.CURRENT, isCurrent ? RouteVersion.CURRENT : index, round);
             forward.sendTo(targets, stamp, loop);
         }
     }

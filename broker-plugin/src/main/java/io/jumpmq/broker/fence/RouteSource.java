@@ -14,10 +14,10 @@ public interface RouteSource {
     /** Whether the catalog may lack a change that has been answered, as a router's may. Then every route needs a check. */
     boolean mayLag();
 
-    /** See {@code RouteStamp.routedAt}. To be read before the {@link #version} that validates a route. */
+    /** See {@code RouteVersion.routedAt}. To be read before the {@link #version} that validates a route. */
     long index();
 
-    /** A new {@code RouteStamp.round}. */
+    /** A new {@code RouteVersion.round}. */
     long nextRound();
 
     /**

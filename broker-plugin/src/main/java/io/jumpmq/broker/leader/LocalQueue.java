@@ -576,7 +576,7 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
-    public void drainsChanged(Loop from) {
+    public void ringWaitsChanged(Loop from) {
         mailbox.send(from, gate::follow);
     }
 

@@ -3,9 +3,9 @@ package io.jumpmq.broker.leader;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
@@ -227,7 +227,7 @@ final class QueueDeletion {
     private void submit(Command deletion, String user, Receiver<Outcome> then) {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         boolean hasDeliveries = core.unacknowledged() > 0;
-        List<Drain> awaited = vhost == null ? List.of() : vhost.drains().awaitedOf(queue.id());
+        List<RingWait> awaited = vhost == null ? List.of() : vhost.ringWaits().awaitedOf(queue.id());
         context.commands().submit(ownerLoop, deletion, user, !user.isEmpty(), outcome -> {
             if (hasDeliveries && !outcome.changes().isEmpty()) {
                 recordLostOrder(awaited, outcome.changes());
@@ -237,21 +237,21 @@ final class QueueDeletion {
     }
 
     /** The queue's keys have passed to other queues of its ordered rings, while consumers still have its deliveries. */
-    private void recordLostOrder(List<Drain> awaited, List<Change> deletion) {
-        List<Drain> drains = new ArrayList<>(awaited);
+    private void recordLostOrder(List<RingWait> awaited, List<Change> deletion) {
+        List<RingWait> ringWaits = new ArrayList<>(awaited);
         for (Change change : deletion) {
-            if (change instanceof Change.DrainBegun begun
-                    && begun.drain().queueId() == queue.id()
-                    && begun.drain().isAwaited()) {
-                drains.add(begun.drain());
+            if (change instanceof Change.WaitBegun begun
+                    && begun.ringWait().queueId() == queue.id()
+                    && begun.ringWait().isAwaited()) {
+                ringWaits.add(begun.ringWait());
             }
         }
-        drains.stream()
-                .map(Drain::exchange)
+        ringWaits.stream()
+                .map(RingWait::exchange)
                 .distinct()
                 .forEach(ring -> context.queues().report(queue, new QueueEvent.DeliveriesOvertaken(ring)));
-        if (!drains.isEmpty() && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            Command record = new Command.RecordLostOrder(queue.vhost(), drains, LostOrder.Cause.DELETED);
+        if (!ringWaits.isEmpty() && context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
+            Command record = new Command.RecordLostOrder(queue.vhost(), ringWaits, LostOrder.Cause.DELETED);
             context.commands().submit(ownerLoop, record, "", false, outcome -> {});
         }
     }

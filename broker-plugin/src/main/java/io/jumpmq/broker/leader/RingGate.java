@@ -1,22 +1,22 @@
 package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
-import io.jumpmq.broker.catalog.Drain;
-import io.jumpmq.broker.catalog.Drains;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
+import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.log.StateSlot;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.runtime.QueueContext;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A queue leader's part in the changes of ordered rings. It records a barrier for each new epoch, refuses publishes of
- * older epochs, and keeps the queue's gate at the first barrier that waits for a {@link Drain}. On the queue's loop.
+ * older epochs, and keeps the queue's gate at the first barrier that waits for a {@link RingWait}. On the queue's loop.
  * Reasons: {@code docs/decisions/0021-ordered-rings.md}.
  */
 final class RingGate {
@@ -33,7 +33,7 @@ final class RingGate {
     private boolean hasMoved;
 
     /** Created with the first barrier. */
-    private volatile @Nullable DrainWatch watch;
+    private volatile @Nullable RingWaitWatch watch;
 
     RingGate(LeaderContext leader, MessageQueue core, SafetyWaits safety) {
         this.context = leader.node();
@@ -55,8 +55,8 @@ final class RingGate {
     }
 
     /** Whether a publish was routed by an older epoch than the queue knows. A newer epoch gets its barrier. */
-    boolean refuses(RouteStamp route) {
-        if (route.epoch() != RouteStamp.CURRENT && route.epoch() > barriers.lastEpoch()) {
+    boolean refuses(RouteVersion route) {
+        if (route.epoch() != RouteVersion.CURRENT && route.epoch() > barriers.lastEpoch()) {
             addBarrier(route.epoch());
             follow();
         }
@@ -73,14 +73,15 @@ final class RingGate {
             addBarrier(known);
         }
         moveGate();
-        long awaited = vhost.drains().firstAwaitedBy(queue.id());
+        long awaited = vhost.ringWaits().firstAwaitedBy(queue.id());
         assert gate.position() <= barriers.positionOf(awaited) : "the gate has passed the awaited epoch " + awaited;
         if (awaited != Long.MAX_VALUE) {
             context.queues().probes().watch(loop, queue);
         }
-        DrainWatch started = watch;
+        RingWaitWatch started = watch;
         if (started == null) {
-            started = new DrainWatch(new LeaderContext(context, queue, loop, mailbox), vhost, core, safety, barriers);
+            started =
+                    new RingWaitWatch(new LeaderContext(context, queue, loop, mailbox), vhost, core, safety, barriers);
             watch = started;
         }
         started.restart();
@@ -88,7 +89,7 @@ final class RingGate {
 
     private void addBarrier(long epoch) {
         long firstClosed = firstClosedEpoch();
-        Drain first = drains().firstOf(queue.id());
+        RingWait first = ringWaits().firstOf(queue.id());
         barriers.removeBefore(first == null ? firstClosed : Math.min(firstClosed, first.epoch()));
         barriers.add(epoch, core.nextPosition());
         core.states().save(StateSlot.BARRIERS, barriers.encode());
@@ -113,17 +114,17 @@ final class RingGate {
     /** An epoch that this node's catalog lacks may have drains too. */
     private long firstClosedEpoch() {
         long unknown = queue.epoch() + 1;
-        return Math.min(unknown, drains().firstAwaitedBy(queue.id()));
+        return Math.min(unknown, ringWaits().firstAwaitedBy(queue.id()));
     }
 
-    private Drains drains() {
+    private RingWaits ringWaits() {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
-        return vhost == null ? new Drains() : vhost.drains();
+        return vhost == null ? new RingWaits() : vhost.ringWaits();
     }
 
     /** See {@link QueueLeader#messagesBefore}. Any thread. */
     long messagesBefore(long epoch) {
-        DrainWatch started = watch;
+        RingWaitWatch started = watch;
         return started == null
                 ? core.statistics().messages()
                 : started.remainder().before(barriers.positionOf(epoch));

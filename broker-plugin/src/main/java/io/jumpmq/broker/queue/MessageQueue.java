@@ -306,7 +306,7 @@ public final class MessageQueue {
         if (hasMoreInLog) {
             storage.deleteAll(nextPosition(), unacked.positions());
         }
-        consumers.endDrains(feed);
+        consumers.endWaits(feed);
         return count;
     }
 
@@ -376,7 +376,7 @@ public final class MessageQueue {
         consumer.grantCredit(count);
         consumers.resume(consumer);
         if (drain) {
-            consumers.drain(consumer);
+            consumers.drainCredit(consumer);
         }
         deliveries.deliverReady(nowMillis);
     }

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.runtime;
 
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueReply;
@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Times out the {@linkplain Drain drains} of unreachable queues. While a queue of this node waits, the node probes all
+ * Times out the {@linkplain RingWait drains} of unreachable queues. While a queue of this node waits, the node probes all
  * draining queues of that virtual host, because a wait may be chained to any of them, through queues that are down or deleted.
  * On one event loop.
  */
@@ -21,7 +21,7 @@ public final class DrainProbes {
     private static final long MAX_PROBE_MILLIS = 1_000;
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** Its times are those of {@link DrainTimeouts#clock}. */
+    /** Its times are those of {@link RingWaitTimeouts#clock}. */
     private static final class Probe {
         long nextAt;
 
@@ -31,7 +31,7 @@ public final class DrainProbes {
 
     private final QueueContext context;
     private final Loop loop;
-    private final DrainTimeouts timeouts;
+    private final RingWaitTimeouts timeouts;
 
     /** A poll is scheduled exactly while this is not empty. */
     private final Set<QueueRecord> waiting = new LinkedHashSet<>();
@@ -41,7 +41,7 @@ public final class DrainProbes {
     DrainProbes(QueueContext context, Loop loop) {
         this.context = context;
         this.loop = loop;
-        this.timeouts = new DrainTimeouts(context, loop);
+        this.timeouts = new RingWaitTimeouts(context, loop);
     }
 
     /** A queue that this node leads waits for a drain. From any loop. */
@@ -65,7 +65,7 @@ public final class DrainProbes {
             if (vhost == null
                     || queue.isDeleted()
                     || !context.queues().runs(queue)
-                    || vhost.drains().awaitedBy(queue.id()).isEmpty()) {
+                    || vhost.ringWaits().awaitedBy(queue.id()).isEmpty()) {
                 return true;
             }
             vhosts.add(vhost);
@@ -74,10 +74,10 @@ public final class DrainProbes {
         Map<QueueRecord, Probe> earlier = probes;
         probes = new HashMap<>();
         for (VirtualHost vhost : vhosts) {
-            for (long id : new TreeSet<>(vhost.drains().losingQueues())) {
-                QueueRecord losing = vhost.drains().queue(id);
-                Drain first = vhost.drains().firstOf(id);
-                if (losing != null && first != null && DrainTimeouts.timeoutMillis(vhost, first) > 0) {
+            for (long id : new TreeSet<>(vhost.ringWaits().losingQueues())) {
+                QueueRecord losing = vhost.ringWaits().queue(id);
+                RingWait first = vhost.ringWaits().firstOf(id);
+                if (losing != null && first != null && RingWaitTimeouts.timeoutMillis(vhost, first) > 0) {
                     Probe probe = earlier.computeIfAbsent(losing, unused -> new Probe());
                     probes.put(losing, probe);
                     check(vhost, losing, first, probe);
@@ -89,13 +89,13 @@ public final class DrainProbes {
         }
     }
 
-    private void check(VirtualHost vhost, QueueRecord losing, Drain first, Probe probe) {
+    private void check(VirtualHost vhost, QueueRecord losing, RingWait first, Probe probe) {
         long clock = timeouts.clock();
         if (probe.silentSince != NEVER) {
-            timeouts.check(vhost, losing, first, DrainTimeouts.Obstacle.UNREACHABLE, probe.silentSince);
+            timeouts.check(vhost, losing, first, RingWaitTimeouts.Obstacle.UNREACHABLE, probe.silentSince);
         }
         if (clock >= probe.nextAt) {
-            probe.nextAt = clock + Math.min(1 + DrainTimeouts.timeoutMillis(vhost, first) / 4, MAX_PROBE_MILLIS);
+            probe.nextAt = clock + Math.min(1 + RingWaitTimeouts.timeoutMillis(vhost, first) / 4, MAX_PROBE_MILLIS);
             probe.silentSince = Math.min(probe.silentSince, clock);
             losing.port().statNow(loop, reply -> {
                 if (reply instanceof QueueReply.Answered) {

@@ -36,7 +36,7 @@ public final class QueueRegistry {
     private final QueuePlacement placement;
     private final RunningQueue.Factory leaders;
     private final List<WriteBehind> writeBehinds;
-    private final DrainRounds rounds;
+    private final BarrierRounds rounds;
     private final DrainProbes probes;
     private final PauseWarnings pauses;
 
@@ -73,7 +73,7 @@ public final class QueueRegistry {
                 .map(loop -> new WriteBehind(loop, memory.limitBytes() / loops.size()))
                 .toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
-        this.rounds = new DrainRounds(context);
+        this.rounds = new BarrierRounds(context);
         // A dormant broker has only the catalog's loop, and no queue that could wait.
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.pauses = new PauseWarnings(context);
@@ -97,10 +97,10 @@ public final class QueueRegistry {
     }
 
     /** A queue has a new epoch, or one change less to wait for. */
-    public void drainsChanged(QueueRecord queue) {
+    public void ringWaitsChanged(QueueRecord queue) {
         RunningQueue leader = local.get(queue.site().id());
         if (leader != null) {
-            leader.drainsChanged(context.commands().loop());
+            leader.ringWaitsChanged(context.commands().loop());
         }
     }
 

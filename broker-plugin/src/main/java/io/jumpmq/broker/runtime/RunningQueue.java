@@ -49,8 +49,8 @@ public interface RunningQueue extends QueueLeader {
     /** See {@link QueueRegistry#pausedKeys}. */
     OptionalLong pausedKeys();
 
-    /** See {@link QueueRegistry#drainsChanged}. Call it on the given loop. */
-    void drainsChanged(Loop from);
+    /** See {@link QueueRegistry#ringWaitsChanged}. Call it on the given loop. */
+    void ringWaitsChanged(Loop from);
 
     /** Pages out as many messages as possible, because memory is short. */
     void pageOut();

@@ -7,7 +7,7 @@ import io.jumpmq.broker.queue.port.LeaderPort;
  * One loop's use of one leader, from a resumption to the next. An answer that belongs to an earlier attachment is ignored.
  *
  * <pre>
- * RESUMING -> OPEN -> DRAINING -> ENDED
+ * RESUMING -> OPEN -> FINISHING -> ENDED
  * OPEN     -> REFRESHING -> OPEN
  * any      -> ENDED     the lane broke, the leader failed, or the wait timed out
  * </pre>
@@ -22,12 +22,12 @@ final class Attachment {
         REFRESHING,
 
         /** The leader has resigned; its last confirms and deliveries may be in flight. */
-        DRAINING,
+        FINISHING,
         ENDED
     }
 
     final LeaderPort port;
-    final Route route;
+    final LeaderLocation route;
     final StallGate gate;
     Phase phase = Phase.RESUMING;
 
@@ -35,12 +35,12 @@ final class Attachment {
     boolean hasResigned;
 
     /** Whether the leader has answered a request that was sent after its resignation. */
-    boolean isDrained;
+    boolean hasAnsweredAll;
 
     /** Ends the wait for the leader's last answers. */
-    Timer drainTimeout = Timer.NONE;
+    Timer finishTimeout = Timer.NONE;
 
-    Attachment(OriginQueue owner, Route route) {
+    Attachment(OriginQueue owner, LeaderLocation route) {
         this.port = route.port();
         this.route = route;
         this.gate = new StallGate(owner, this);
@@ -58,7 +58,7 @@ final class Attachment {
 
     /** Whether the leader knows this loop's consumers and deliveries. */
     boolean hasConsumers() {
-        return servesConsumers() || phase == Phase.DRAINING;
+        return servesConsumers() || phase == Phase.FINISHING;
     }
 
     boolean hasEnded() {

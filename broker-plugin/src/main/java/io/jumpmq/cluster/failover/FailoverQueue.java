@@ -44,12 +44,12 @@ public final class FailoverQueue implements QueuePort {
     /** By loop index. Created at the loop's first use of the queue. */
     private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
 
-    private volatile Route route;
+    private volatile LeaderLocation route;
 
     /** When a loop first found the queue without a working leader. */
     private volatile long downSinceMillis = NEVER;
 
-    public FailoverQueue(QueueRecord record, Route route, Origins origins) {
+    public FailoverQueue(QueueRecord record, LeaderLocation route, Origins origins) {
         this.record = record;
         this.route = route;
         this.origins = origins;
@@ -59,13 +59,13 @@ public final class FailoverQueue implements QueuePort {
     // The leader.
 
     /** Any thread. */
-    public Route route() {
+    public LeaderLocation route() {
         return route;
     }
 
     /** The catalog has another leader or replica set. On the catalog's loop. */
-    public void follow(Route next) {
-        Route before = route;
+    public void follow(LeaderLocation next) {
+        LeaderLocation before = route;
         route = next;
         if (before.port().creditWindow() == 0 || next.port().creditWindow() == 0) {
             origins.alarmChanged();
@@ -81,7 +81,7 @@ public final class FailoverQueue implements QueuePort {
                         if (queue != null) {
                             queue.follow(route);
                         } else if (isNewEpoch && next.isReplicated()) {
-                            new EmptyResumption(this, origin, Retries.LEADER_WAIT_MILLIS).send();
+                            new EmptyResumption(this, origin, LeaderBackoff.LEADER_WAIT_MILLIS).send();
                         }
                     },
                     origin.loop);
@@ -270,7 +270,7 @@ public final class FailoverQueue implements QueuePort {
 
     @Override
     public boolean serves(long consumer) {
-        OriginQueue queue = byLoop.get(Consumers.loopOf(consumer, byLoop.length()));
+        OriginQueue queue = byLoop.get(OriginConsumers.loopOf(consumer, byLoop.length()));
         FailoverConsumer known = queue == null ? null : queue.consumers.get(consumer);
         return known != null && known.isServed();
     }

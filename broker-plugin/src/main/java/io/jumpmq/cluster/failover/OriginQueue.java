@@ -50,12 +50,12 @@ final class OriginQueue {
     final Loop loop;
     final Origins.OriginLoop origin;
     final Publishes publishes;
-    final Consumers consumers;
+    final OriginConsumers consumers;
     final Settlements settlements;
     final Requests requests;
     final MoveWait moveWait;
 
-    private Route route;
+    private LeaderLocation route;
     private @Nullable Attachment attachment;
     private @Nullable Pause pause;
 
@@ -85,7 +85,7 @@ final class OriginQueue {
         this.route = queue.route();
 
         this.publishes = new Publishes(this);
-        this.consumers = new Consumers(this);
+        this.consumers = new OriginConsumers(this);
         this.settlements = new Settlements(this);
         this.requests = new Requests(this);
         this.moveWait = new MoveWait(queue.record(), loop);
@@ -132,7 +132,7 @@ final class OriginQueue {
             } else if (reply instanceof QueueReply.Answered<QueueStat> stat) {
                 open(leader, stat.value().next());
             } else {
-                drain(leader);
+                awaitLastAnswers(leader);
             }
         });
     }
@@ -144,8 +144,8 @@ final class OriginQueue {
     // Events.
 
     /** The catalog has changed. */
-    void follow(Route next) {
-        Route before = route;
+    void follow(LeaderLocation next) {
+        LeaderLocation before = route;
         route = next;
         epochMillis = next.epoch() == before.epoch() ? epochMillis : loop.nowMillis();
         if (!before.leadsTo(next.site())) {
@@ -168,7 +168,7 @@ final class OriginQueue {
         Attachment current = attachment;
         expectsLeader = route.followsHandOver();
         if (current != null && expectsLeader) {
-            drainBriefly(current);
+            awaitLastAnswersBriefly(current);
             return;
         }
         if (expectsLeader || queue.failsOver()) {
@@ -185,7 +185,7 @@ final class OriginQueue {
         if (current == null) {
             giveUp();
         } else {
-            drainBriefly(current);
+            awaitLastAnswersBriefly(current);
         }
     }
 
@@ -205,7 +205,7 @@ final class OriginQueue {
     void resigned(Attachment leader) {
         leader.hasResigned = true;
         if (leader.phase == Phase.OPEN) {
-            drain(leader);
+            awaitLastAnswers(leader);
         }
     }
 
@@ -265,7 +265,7 @@ final class OriginQueue {
     private void open(Attachment leader, long nextPosition) {
         notePosition(nextPosition);
         if (leader.hasResigned) {
-            drain(leader);
+            awaitLastAnswers(leader);
             consumers.sendDepartures();
             return;
         }
@@ -330,31 +330,31 @@ final class OriginQueue {
     // Detaching.
 
     /** As {@link #resigned}, when another leader is already waiting or there will be none. */
-    private void drainBriefly(Attachment leader) {
+    private void awaitLastAnswersBriefly(Attachment leader) {
         leader.hasResigned = true;
         if (leader.takesWork()) {
-            drain(leader);
+            awaitLastAnswers(leader);
         }
-        if (!leader.hasEnded() && leader.drainTimeout.equals(Timer.NONE)) {
-            leader.drainTimeout = loop.schedule(() -> retry(leader), Retries.LEADER_WAIT_MILLIS);
+        if (!leader.hasEnded() && leader.finishTimeout.equals(Timer.NONE)) {
+            leader.finishTimeout = loop.schedule(() -> retry(leader), LeaderBackoff.LEADER_WAIT_MILLIS);
         }
     }
 
-    private void drain(Attachment leader) {
+    private void awaitLastAnswers(Attachment leader) {
         pause();
         expectsLeader |= route.isReplicated();
         leader.hasResigned = true;
-        leader.phase = Phase.DRAINING;
+        leader.phase = Phase.FINISHING;
         leader.port.stat(loop, reply -> {
             expectsLeader |= !leader.hasEnded() && reply instanceof QueueReply.NotLeader<?>;
-            leader.isDrained = true;
+            leader.hasAnsweredAll = true;
             answered(leader);
         });
     }
 
     /** A leader has answered a publish or a request, which may have been its last answer. */
     void answered(Attachment leader) {
-        if (leader.isDrained && !leader.hasEnded() && !publishes.isInFlight() && !requests.isInFlight()) {
+        if (leader.hasAnsweredAll && !leader.hasEnded() && !publishes.isInFlight() && !requests.isInFlight()) {
             retry(leader);
         }
     }
@@ -374,7 +374,7 @@ final class OriginQueue {
         if (queue.record().isDeleted()
                 || !mayWait
                 || queue.noteDown(now) >= FailoverQueue.TIMEOUT_MILLIS
-                || (isIdle() && now - current.startMillis >= Retries.LEADER_WAIT_MILLIS)) {
+                || (isIdle() && now - current.startMillis >= LeaderBackoff.LEADER_WAIT_MILLIS)) {
             giveUp();
             return;
         }
@@ -385,7 +385,7 @@ final class OriginQueue {
                         resume();
                     }
                 },
-                Retries.delayMillis(now - Math.max(current.startMillis, epochMillis)));
+                LeaderBackoff.delayMillis(now - Math.max(current.startMillis, epochMillis)));
     }
 
     /** A leader in epoch 0 refuses work only if the queue is being deleted or moved, or its node stops. */
@@ -427,7 +427,7 @@ final class OriginQueue {
         leader.port.detach(loop);
         leader.phase = Phase.ENDED;
         leader.gate.end();
-        leader.drainTimeout.cancel();
+        leader.finishTimeout.cancel();
         attachment = null;
         publishes.detached();
         requests.detached();

@@ -6,7 +6,7 @@ import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishLedger;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.Resumption;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.broker.queue.stats.QueueLag;
 import io.jumpmq.metrics.DropReason;
@@ -148,7 +148,7 @@ final class Publishes {
                 1,
                 owner.loop,
                 Objects.requireNonNull(answers));
-        sent.routedBy(client == null ? RouteStamp.NONE : client.route());
+        sent.routedBy(client == null ? RouteVersion.NONE : client.route());
         leader.port.publish(
                 owner.loop,
                 new NumberedPublish(

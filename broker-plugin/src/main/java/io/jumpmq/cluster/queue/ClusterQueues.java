@@ -24,8 +24,8 @@ import io.jumpmq.broker.runtime.QueueRegistry;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.cluster.failover.LeaderLocation;
 import io.jumpmq.cluster.failover.Origins;
-import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.cluster.failover.Stalls;
 import io.jumpmq.cluster.link.LaneAcceptor;
 import io.jumpmq.cluster.link.Links;
@@ -169,8 +169,8 @@ public final class ClusterQueues implements QueuePlacement {
     public void changed(QueueRecord queue, QueueRegistry here) {
         replicas().update(queue);
         FailoverQueue port = (FailoverQueue) queue.port();
-        Route before = port.route();
-        Route next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
+        LeaderLocation before = port.route();
+        LeaderLocation next = route(queue, here, before.leadsTo(queue.site()) ? before : null);
         connect(queue, port, next.replicas().nodes());
         port.follow(next);
         finishMove(queue, here, port);
@@ -215,20 +215,20 @@ public final class ClusterQueues implements QueuePlacement {
     }
 
     /** @param before the previous route, if it led to the same replica */
-    private Route route(QueueRecord queue, QueueRegistry here, @Nullable Route before) {
+    private LeaderLocation route(QueueRecord queue, QueueRegistry here, @Nullable LeaderLocation before) {
         QueueSite site = queue.site();
         ReplicaSet set = Objects.requireNonNullElseGet(queue.replicas(), () -> ReplicaSet.implicit(site));
         NodeId node = site.node().node();
         if (!node.equals(self.node())) {
-            return new Route(set, false, before != null ? before.leader() : remote(queue, site));
+            return new LeaderLocation(set, false, before != null ? before.leader() : remote(queue, site));
         }
         LeaderPort absent = absent(queue);
         Supplier<LeaderPort> lookUp = () -> Objects.requireNonNullElse(here.localQueue(site.id()), absent);
         if (set.epoch() > 0) {
-            return new Route(set, true, lookUp);
+            return new LeaderLocation(set, true, lookUp);
         }
         LeaderPort only = lookUp.get(); // Absent if it ended with an earlier incarnation of this node.
-        return new Route(set, true, () -> only);
+        return new LeaderLocation(set, true, () -> only);
     }
 
     private Supplier<LeaderPort> remote(QueueRecord queue, QueueSite site) {
@@ -238,7 +238,7 @@ public final class ClusterQueues implements QueuePlacement {
         return () -> remote;
     }
 
-    private static void closeRemote(Route route) {
+    private static void closeRemote(LeaderLocation route) {
         if (route.leader().get() instanceof RemoteQueue remote) {
             remote.close();
         }

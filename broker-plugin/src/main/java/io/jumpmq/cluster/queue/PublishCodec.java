@@ -3,7 +3,7 @@ package io.jumpmq.cluster.queue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
@@ -12,15 +12,15 @@ import io.netty.buffer.ByteBuf;
 final class PublishCodec {
     private static final int RESENT = 1;
 
-    /** A {@link RouteStamp} follows. */
+    /** A {@link RouteVersion} follows. */
     private static final int ROUTED = 2;
 
     private PublishCodec() {}
 
     static void write(ByteBuf out, NumberedPublish publish, MessageWriter messages) {
         Publication publication = publish.publication();
-        RouteStamp route = publication.route();
-        boolean isRouted = !route.equals(RouteStamp.NONE);
+        RouteVersion route = publication.route();
+        boolean isRouted = !route.equals(RouteVersion.NONE);
         out.writeLong(publish.number()).writeByte((publish.resent() ? RESENT : 0) | (isRouted ? ROUTED : 0));
         if (isRouted) {
             out.writeLong(route.epoch()).writeLong(route.routedAt()).writeLong(route.round());
@@ -34,8 +34,9 @@ final class PublishCodec {
             ByteBuf in, long origin, MessageReader messages, Loop loop, Publication.Settlement answers) {
         long number = in.readLong();
         int flags = in.readByte();
-        RouteStamp route =
-                (flags & ROUTED) == 0 ? RouteStamp.NONE : new RouteStamp(in.readLong(), in.readLong(), in.readLong());
+        RouteVersion route = (flags & ROUTED) == 0
+                ? RouteVersion.NONE
+                : new RouteVersion(in.readLong(), in.readLong(), in.readLong());
         int awaited = in.readUnsignedByte();
         Publication publication = Awaited.publication(awaited, messages.read(in), number, loop, answers);
         return new NumberedPublish(

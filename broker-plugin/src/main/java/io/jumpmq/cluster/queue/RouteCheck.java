@@ -7,7 +7,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.QueuePort;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -18,7 +18,7 @@ import java.util.Set;
  * <p>Two catalogs route a message alike unless it passes an exchange that differs between them. If it does, the message is
  * still in the right place when this node routes it to the same queue and no other.
  *
- * <p>After one refusal it refuses all publishes of that {@linkplain RouteStamp#round round}. Otherwise a later message
+ * <p>After one refusal it refuses all publishes of that {@linkplain RouteVersion#round round}. Otherwise a later message
  * of the same key could pass, if the ring changed back.
  */
 final class RouteCheck {
@@ -35,12 +35,12 @@ final class RouteCheck {
 
     /** @param id of the queue's site */
     boolean refuses(long id, QueuePort queue, Publication publication) {
-        RouteStamp stamp = publication.route();
-        if (stamp.round() == RouteStamp.NO_ROUND) {
+        RouteVersion stamp = publication.route();
+        if (stamp.round() == RouteVersion.NO_ROUND) {
             return false;
         }
         long routedAt = stamp.routedAt();
-        boolean isRefused = routedAt == RouteStamp.STALE
+        boolean isRefused = routedAt == RouteVersion.STALE
                 || (!refusedRounds.isEmpty() && refusedRounds.contains(stamp.round()))
                 || (routedAt < broker.routers().routeIndex()
                         && isStale(id, queue.name(), publication.message(), routedAt));

@@ -3,7 +3,7 @@ package io.jumpmq.cluster.router;
 import io.jumpmq.broker.fence.RouteSource;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.cluster.router.CatalogFollower.Progress;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +16,7 @@ final class RouterRoutes implements RouteSource {
     private final Loop loop;
     private final RouterCatalogLog log;
     private final Supplier<Progress> progress;
-    private final AtomicLong rounds = new AtomicLong(RouteStamp.NO_ROUND);
+    private final AtomicLong rounds = new AtomicLong(RouteVersion.NO_ROUND);
 
     /** The fences that wait for the next request. On the catalog's loop. */
     private List<Consumer<Boolean>> waiting = new ArrayList<>();

@@ -66,7 +66,7 @@ public final class MemberResources {
     private Object members(QueueRecord queue, ElasticSnapshot now) {
         Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
         document.put("verdict", VerdictDocument.of(now));
-        RingWait.addRings(document, node.broker(), queue);
+        ReportedWait.addRings(document, node.broker(), queue);
         return document;
     }
 

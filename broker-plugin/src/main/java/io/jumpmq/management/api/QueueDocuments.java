@@ -151,7 +151,7 @@ final class QueueDocuments {
             map.put("stuck_keys", stuck.figures().stuckKeys());
             map.put("stuck_milliseconds", stuck.oldestMillis());
         });
-        RingWait.addRings(map, node.broker(), queue);
+        ReportedWait.addRings(map, node.broker(), queue);
         map.put("damaged_messages", node.broker().store().damaged(queue.site().id()));
         Long idleSince = statistics.idleSince(queue);
         if (idleSince != null) {

@@ -33,7 +33,7 @@ public final class QueueEventLog {
                     crowded.source());
         } else if (event instanceof QueueEvent.ConsumerWarning warning) {
             ELASTIC.warn("{}: {}", queue, warning.text());
-        } else if (event instanceof QueueEvent.DrainTimedOut drain) {
+        } else if (event instanceof QueueEvent.WaitTimedOut drain) {
             SERVER.warn(
                     "{}: ordered exchange '{}' no longer waits for queue '{}', which {} for {} ms (x-ordered-timeout);"
                             + " the keys that moved may be processed out of order",

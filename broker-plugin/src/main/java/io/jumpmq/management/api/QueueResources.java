@@ -6,9 +6,9 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.DeleteRequest;
@@ -255,7 +255,7 @@ final class QueueResources {
         if (key != null && !ShortString.fits(key)) {
             throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }
-        List<Drain> awaited = vhost.drains().awaitedOf(queue.id());
+        List<RingWait> awaited = vhost.ringWaits().awaitedOf(queue.id());
         Move.Outcome outcome = Call.await(channel.move(
                 queue,
                 new Move(

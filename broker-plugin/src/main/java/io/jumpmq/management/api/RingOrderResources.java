@@ -2,10 +2,10 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.http.Answer;
@@ -49,14 +49,14 @@ final class RingOrderResources {
         return call.visibleVhost().requireExchange(call.at("exchange")).ordering();
     }
 
-    private static List<RingWait> waits(Call call) {
-        return RingWait.byExchange(call.visibleVhost()).getOrDefault(call.at("exchange"), List.of());
+    private static List<ReportedWait> waits(Call call) {
+        return ReportedWait.byExchange(call.visibleVhost()).getOrDefault(call.at("exchange"), List.of());
     }
 
     /** The fields of a ring's document. */
     Map<String, @Nullable Object> document(Call call) {
         RingOrdering ordering = ordering(call);
-        List<RingWait> waits = waits(call);
+        List<ReportedWait> waits = waits(call);
         Map<String, @Nullable Object> messages = new HashMap<>();
         if (!waits.isEmpty()) {
             counts.apply(call).forEach(part -> messages.putAll(Listing.map(part.document())));
@@ -64,7 +64,7 @@ final class RingOrderResources {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("ordered", ordering != null);
         map.put("ordered_timeout", ordering == null ? null : ordering.timeoutMillis());
-        map.put("waiting_queues", RingWait.queues(waits).size());
+        map.put("waiting_queues", ReportedWait.queues(waits).size());
         map.put(
                 "waits",
                 waits.stream()
@@ -74,7 +74,7 @@ final class RingOrderResources {
         map.put("waits_omitted", Math.max(0, waits.size() - MAX_WAITS));
         map.put(
                 "full_queues",
-                RingWait.queues(waits).stream()
+                ReportedWait.queues(waits).stream()
                         .filter(queue -> messages.containsKey(FULL + queue))
                         .toList());
         map.put(
@@ -84,7 +84,7 @@ final class RingOrderResources {
     }
 
     private static List<LostOrder> lostOrders(Call call) {
-        return call.visibleVhost().drains().lostOrders(call.at("exchange"));
+        return call.visibleVhost().ringWaits().lostOrders(call.at("exchange"));
     }
 
     /** For an entry of the ring's history; null if the change has kept order so far. */
@@ -106,11 +106,11 @@ final class RingOrderResources {
         return map;
     }
 
-    private static Map<String, @Nullable Object> document(RingWait wait, @Nullable Object messages) {
+    private static Map<String, @Nullable Object> document(ReportedWait wait, @Nullable Object messages) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("queues", wait.waiting());
-        map.put("waits_for", wait.drain().queue());
-        map.put("epoch", wait.drain().ringEpoch());
+        map.put("waits_for", wait.ringWait().queue());
+        map.put("epoch", wait.ringWait().ringEpoch());
         map.put("messages", messages);
         map.put("chained", wait.isChained());
         return map;
@@ -123,7 +123,7 @@ final class RingOrderResources {
                 .limit(MAX_WAITS)
                 .forEach(wait -> wait.messages(node.broker(), call.visibleVhost())
                         .ifPresent(count -> messages.put(id(wait), count)));
-        for (String name : RingWait.queues(waits(call))) {
+        for (String name : ReportedWait.queues(waits(call))) {
             QueueRecord queue = call.visibleVhost().queue(name);
             QueueLeader leader = queue == null
                     ? null
@@ -135,12 +135,12 @@ final class RingOrderResources {
         return Answer.of(messages);
     }
 
-    private static String id(RingWait wait) {
-        return wait.drain().queueId() + "/" + wait.drain().epoch();
+    private static String id(ReportedWait wait) {
+        return wait.ringWait().queueId() + "/" + wait.ringWait().epoch();
     }
 
     /** An operator has moved messages out of a queue while other queues waited for these drains of it. */
-    static void recordMove(Call call, QueueRecord queue, List<Drain> awaited) {
+    static void recordMove(Call call, QueueRecord queue, List<RingWait> awaited) {
         LOG.warn(
                 "user '{}' moved messages out of {} while an ordered ring waited for it:"
                         + " moved keys may be processed out of order",
@@ -160,7 +160,7 @@ final class RingOrderResources {
         String exchange = call.at("exchange");
         RingResources.router(call);
         call.require(vhost, Operation.READ, "exchange", exchange);
-        List<String> queues = RingWait.queues(waits(call));
+        List<String> queues = ReportedWait.queues(waits(call));
         queues.forEach(queue -> call.require(vhost, Operation.WRITE, "queue", queue));
         if (!queues.isEmpty()) {
             call.carryOut(new Command.ReleaseRing(vhost.name(), exchange));

@@ -4,7 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.management.api.RingWait;
+import io.jumpmq.management.api.ReportedWait;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,15 +25,15 @@ final class RingOrderMetrics {
     }
 
     void add(VirtualHost vhost) {
-        Map<String, List<RingWait>> byExchange = RingWait.byExchange(vhost);
+        Map<String, List<ReportedWait>> byExchange = ReportedWait.byExchange(vhost);
         for (ExchangeRecord exchange : vhost.exchanges()) {
             if (exchange.router() instanceof ConsistentHashRouter router) {
-                List<RingWait> waits = byExchange.getOrDefault(exchange.name(), List.of());
+                List<ReportedWait> waits = byExchange.getOrDefault(exchange.name(), List.of());
                 String[] labels = {"vhost", vhost.name(), "exchange", exchange.name()};
                 families.gauge(
                         "ring_waiting_queues",
                         "Queues of an ordered ring that wait for others to drain",
-                        RingWait.queues(waits).size(),
+                        ReportedWait.queues(waits).size(),
                         labels);
                 families.counter(
                         "ring_wait_timeouts",
@@ -58,14 +58,14 @@ final class RingOrderMetrics {
     }
 
     /** A later change's count includes those of the earlier ones. */
-    private Map<Pair, Long> messages(VirtualHost vhost, List<RingWait> waits) {
+    private Map<Pair, Long> messages(VirtualHost vhost, List<ReportedWait> waits) {
         Map<Pair, Long> counts = new LinkedHashMap<>();
-        for (RingWait wait : waits) {
+        for (ReportedWait wait : waits) {
             wait.messages(broker, vhost)
                     .ifPresent(count -> wait.waiting().stream()
                             .limit(pairsLeft - counts.size())
                             .forEach(queue ->
-                                    counts.merge(new Pair(queue, wait.drain().queue()), count, Math::max)));
+                                    counts.merge(new Pair(queue, wait.ringWait().queue()), count, Math::max)));
         }
         pairsLeft -= counts.size();
         return counts;

@@ -186,7 +186,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         returnReleased(isStopping);
         credit.update();
         if (link.getDrain()) {
-            session.drain(this);
+            session.drainCredit(this);
         }
     }
 

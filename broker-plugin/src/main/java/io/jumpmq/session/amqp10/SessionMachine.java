@@ -344,7 +344,7 @@ final class SessionMachine {
                         .anyMatch(link -> link.link().getQueued() > 0);
     }
 
-    void drain(ConsumingLink link) {
+    void drainCredit(ConsumingLink link) {
         draining.add(link);
     }
 

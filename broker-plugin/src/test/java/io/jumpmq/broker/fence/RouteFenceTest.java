@@ -13,7 +13,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
 import java.lang.reflect.Proxy;
@@ -40,7 +40,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     private long heldBytes;
 
     /** Of the first queue of the route, if an ordered ring chose it. */
-    private long epoch = RouteStamp.CURRENT;
+    private long epoch = RouteVersion.CURRENT;
 
     private QueuePort[] route = {a};
     private final List<Receiver<Boolean>> catchUps = new ArrayList<>();
@@ -70,13 +70,13 @@ class RouteFenceTest implements LoopThread, RouteSource {
         Route.Target[] targets = new Route.Target[route.length];
         Arrays.setAll(
                 targets,
-                i -> i == 0 && epoch != RouteStamp.CURRENT
+                i -> i == 0 && epoch != RouteVersion.CURRENT
                         ? new Route.Target(route[i], "ring", epoch)
-                        : new Route.Target(route[i], null, RouteStamp.CURRENT));
+                        : new Route.Target(route[i], null, RouteVersion.CURRENT));
         return new Route(index, true, targets);
     }
 
-    private RouteStamp stamp(String label) {
+    private RouteVersion stamp(String label) {
         return inFlight.get(label).route();
     }
 
@@ -191,7 +191,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
         publish(1, 0);
         publish(2, 0);
         answer("2a", STALE);
-        assertThat(stamp("1a").routedAt()).isEqualTo(RouteStamp.STALE);
+        assertThat(stamp("1a").routedAt()).isEqualTo(RouteVersion.STALE);
         publish(3, 0);
         answer("1a", STALE);
         assertThat(sent).containsExactly("1a", "2a");
@@ -199,7 +199,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
         changeRoute(b);
         endCatchUp(true);
         assertThat(sent).containsExactly("1a", "2a", "1b", "2b", "3b");
-        assertThat(stamp("2b").routedAt()).isEqualTo(RouteStamp.CURRENT);
+        assertThat(stamp("2b").routedAt()).isEqualTo(RouteVersion.CURRENT);
         assertThat(stamp("1b").round()).isEqualTo(2);
 
         answer("1b", ACCEPTED);

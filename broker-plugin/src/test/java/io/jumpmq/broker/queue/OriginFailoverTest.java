@@ -15,8 +15,8 @@ import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.cluster.failover.FailoverQueue;
+import io.jumpmq.cluster.failover.LeaderLocation;
 import io.jumpmq.cluster.failover.Origins;
-import io.jumpmq.cluster.failover.Route;
 import io.jumpmq.metrics.DropCounters;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -199,8 +199,8 @@ class OriginFailoverTest {
         test.run(() -> port.laneLost(test.loop(), queue.site().node().node()));
         test.node.advance(100);
         test.failOver();
-        test.run(() ->
-                port.follow(new Route(ReplicaSet.of(new QueueSite(queue.site().node(), 99), 1), true, test::leader)));
+        test.run(() -> port.follow(
+                new LeaderLocation(ReplicaSet.of(new QueueSite(queue.site().node(), 99), 1), true, test::leader)));
         commit("1");
 
         assertThat(test.here.heard).containsExactly("1", "2");
@@ -219,8 +219,8 @@ class OriginFailoverTest {
         assertThat(origins.resentPublishes()).isZero();
     }
 
-    private Route route() {
-        return new Route(queue.replicas(), true, test::leader);
+    private LeaderLocation route() {
+        return new LeaderLocation(queue.replicas(), true, test::leader);
     }
 
     private void followCatalog() {

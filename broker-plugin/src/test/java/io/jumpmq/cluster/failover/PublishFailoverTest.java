@@ -11,7 +11,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.RouteStamp;
+import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
@@ -87,7 +87,7 @@ class PublishFailoverTest extends FailoverScenario {
         numbers(1, 3).forEach(publish);
         cluster.run(100);
         loseLeaderDuring(() -> publish.accept("3"));
-        sent.forEach(one -> one.routedBy(new RouteStamp(RouteStamp.CURRENT, RouteStamp.STALE, 1)));
+        sent.forEach(one -> one.routedBy(new RouteVersion(RouteVersion.CURRENT, RouteVersion.STALE, 1)));
         cluster.breakLanes(THIRD, LEADER);
         cluster.awaitFailover(Q);
         cluster.run(3_000);

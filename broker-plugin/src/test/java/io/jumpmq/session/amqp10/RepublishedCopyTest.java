@@ -40,6 +40,6 @@ class RepublishedCopyTest {
         assertThat(talk.received()).hasSize(2);
         assertThat(talk.received().get(1).getMessageAnnotations().getValue())
                 .doesNotContainKey(Symbol.valueOf(Exemption.HEADER));
-        assertThat(talk.queue().counters().duplicates).isOne();
+        assertThat(talk.queue().counters().duplicates()).isOne();
     }
 }

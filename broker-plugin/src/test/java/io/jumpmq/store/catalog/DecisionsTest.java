@@ -9,12 +9,12 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VhostLimits;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -686,16 +686,16 @@ class DecisionsTest {
                 case 3 ->
                     new Command.RecordLostOrder(
                             vhost(),
-                            List.of(new Drain(exchange(), 1 + random.nextInt(20), 1, 1, queue(), List.of(2L))),
+                            List.of(new RingWait(exchange(), 1 + random.nextInt(20), 1, 1, queue(), List.of(2L))),
                             LostOrder.Cause.MOVED);
                 case 2 ->
-                    new Command.TimeOutDrains(
+                    new Command.TimeOutWaits(
                             vhost(),
                             random.nextInt(20),
                             random.nextInt(20),
                             random.nextBoolean(),
                             random.nextBoolean());
-                case 0 -> new Command.EndDrains(vhost(), random.nextInt(20), random.nextInt(20));
+                case 0 -> new Command.EndWaits(vhost(), random.nextInt(20), random.nextInt(20));
                 case 1 -> new Command.ReleaseRing(vhost(), exchange());
                 default -> new Command.RaiseQueueEpoch(vhost(), queue(), random.nextInt(20), random.nextInt(20));
             };

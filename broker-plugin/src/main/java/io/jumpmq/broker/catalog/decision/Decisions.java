@@ -59,7 +59,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
-        List<Change> changes = DrainDecisions.complete(catalog, command.accept(new Decisions(catalog)));
+        List<Change> changes = RingWaitDecisions.complete(catalog, command.accept(new Decisions(catalog)));
         changes.forEach(ChangeCodec::require);
         return changes;
     }
@@ -114,28 +114,28 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     @Override
-    public List<Change> endDrains(Command.EndDrains command) {
-        return DrainEndings.finish(vhost(command), command, catalog.cluster());
+    public List<Change> endWaits(Command.EndWaits command) {
+        return RingWaitEndings.finish(vhost(command), command, catalog.cluster());
     }
 
     @Override
-    public List<Change> timeOutDrains(Command.TimeOutDrains command) {
-        return DrainEndings.timeOut(vhost(command), command);
+    public List<Change> timeOutWaits(Command.TimeOutWaits command) {
+        return RingWaitEndings.timeOut(vhost(command), command);
     }
 
     @Override
     public List<Change> recordLostOrder(Command.RecordLostOrder command) {
-        return DrainEndings.recordLoss(vhost(command), command);
+        return RingWaitEndings.recordLoss(vhost(command), command);
     }
 
     @Override
     public List<Change> releaseRing(Command.ReleaseRing command) {
-        return DrainEndings.release(vhost(command), command.exchange(), catalog.cluster());
+        return RingWaitEndings.release(vhost(command), command.exchange(), catalog.cluster());
     }
 
     @Override
     public List<Change> raiseQueueEpoch(Command.RaiseQueueEpoch command) {
-        return DrainDecisions.raise(vhost(command), command);
+        return RingWaitDecisions.raise(vhost(command), command);
     }
 
     @Override

@@ -23,8 +23,8 @@ public final class OlderRouters {
 
     /** Whether such a router must get a snapshot without this record instead. A snapshot lists drains one by one. */
     public static boolean omits(Change change) {
-        return change instanceof Change.DrainsBegun
-                || change instanceof Change.DrainsEnded
+        return change instanceof Change.WaitsBegun
+                || change instanceof Change.WaitsEnded
                 || change instanceof Change.OrderLost
                 || change instanceof Change.ShovelSet
                 || change instanceof Change.ShovelDeleted;

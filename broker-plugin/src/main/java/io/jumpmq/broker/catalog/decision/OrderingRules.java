@@ -48,13 +48,13 @@ public final class OrderingRules {
                 && catalog.vhosts().stream().anyMatch(OrderingRules::usesOrdering)) {
             throw AdmissionRefusal.unsupported(command, "ordered rings");
         } else if (command.catalogVersion() < ClusterRecord.BOUNDED_WAITS
-                && catalog.vhosts().stream().anyMatch(vhost -> vhost.drains().hasLostOrders())) {
+                && catalog.vhosts().stream().anyMatch(vhost -> vhost.ringWaits().hasLostOrders())) {
             throw AdmissionRefusal.unsupported(command, "records of the waits that ordered rings gave up");
         }
     }
 
     private static boolean usesOrdering(VirtualHost vhost) {
-        return vhost.drains().lastEpoch() > 0
+        return vhost.ringWaits().lastEpoch() > 0
                 || vhost.exchanges().stream().anyMatch(exchange -> exchange.ordering() != null)
                 || vhost.policies().stream().anyMatch(OrderingRules::hasKeys);
     }

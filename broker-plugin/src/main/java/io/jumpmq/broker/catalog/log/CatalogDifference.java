@@ -181,7 +181,7 @@ public final class CatalogDifference {
             return List.of("place", one.vhost(), one.name());
         } else if (change instanceof Change.MemberWeightsSet one) {
             return List.of("member weights", one.id());
-        } else if (change instanceof Change.DrainBegun one) {
+        } else if (change instanceof Change.WaitBegun one) {
             return List.of("drain", one);
         } else if (change instanceof Change.OrderLost one) {
             return List.of("lost order", one);
@@ -223,9 +223,9 @@ public final class CatalogDifference {
             return new Change.QueueDeleted(one.vhost(), one.name());
         } else if (change instanceof Change.MemberWeightsSet one) {
             return new Change.MemberWeightsSet(one.vhost(), one.name(), one.id(), List.of());
-        } else if (change instanceof Change.DrainBegun one) {
-            return new Change.DrainEnded(
-                    one.vhost(), one.drain().queueId(), one.drain().epoch());
+        } else if (change instanceof Change.WaitBegun one) {
+            return new Change.WaitEnded(
+                    one.vhost(), one.ringWait().queueId(), one.ringWait().epoch());
         } else if (change instanceof Change.UserPut one) {
             return new Change.UserDeleted(one.name());
         } else if (change instanceof Change.PermissionSet one) {

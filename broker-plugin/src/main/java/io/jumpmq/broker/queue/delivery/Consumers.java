@@ -82,15 +82,15 @@ public final class Consumers {
         return isAwaiting() ? null : dispatcher.next(entry);
     }
 
-    /** What credit a consumer cannot use goes back with {@link #endDrains}. */
-    public void drain(QueueConsumer consumer) {
+    /** What credit a consumer cannot use goes back with {@link #endWaits}. */
+    public void drainCredit(QueueConsumer consumer) {
         if (!draining.contains(consumer)) {
             draining.add(consumer);
         }
     }
 
     /** A consumer that could take a message which is being loaded waits for it. */
-    public void endDrains(Feed feed) {
+    public void endWaits(Feed feed) {
         for (int i = draining.size() - 1; i >= 0; i--) {
             QueueConsumer consumer = draining.get(i);
             if (consumer.credit() == 0) {

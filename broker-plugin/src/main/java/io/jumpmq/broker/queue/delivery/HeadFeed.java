@@ -115,7 +115,7 @@ public final class HeadFeed implements Feed {
             }
         }
         readAhead(hasDelivered);
-        consumers.endDrains(this);
+        consumers.endWaits(this);
     }
 
     @Override

@@ -108,7 +108,7 @@ final class BucketPaging {
         for (MessageLine line : lines) {
             Share share = shares.computeIfAbsent(buckets.ownerOf(line.bucket), owner -> new Share());
             int before = residents.size();
-            line.drainMemory(entry -> {
+            line.takeFromMemory(entry -> {
                 Resident resident = new Resident(line, entry, residents.size() - before, share);
                 if (entry.position() > line.pagedOut.first() || (line instanceof KeyLine key && key.isParked)) {
                     leaving.add(resident);

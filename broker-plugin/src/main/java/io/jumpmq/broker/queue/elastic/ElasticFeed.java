@@ -156,7 +156,7 @@ public final class ElasticFeed implements Feed {
         if (loads.isAsked() && !loads.isInFlight()) {
             loads.start(unacked.footprint() + deadLetters.indexBytes());
         }
-        consumers.endDrains(this);
+        consumers.endWaits(this);
     }
 
     private void serve(ElasticMember member, Deliveries deliveries, long nowMillis) {

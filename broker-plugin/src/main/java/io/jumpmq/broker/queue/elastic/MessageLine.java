@@ -105,7 +105,7 @@ sealed class MessageLine permits KeyLine {
     }
 
     /** Removes the messages in memory, the oldest first. */
-    void drainMemory(Consumer<? super BucketEntry> taker) {
+    void takeFromMemory(Consumer<? super BucketEntry> taker) {
         for (BucketEntry entry = first; entry != null; entry = first) {
             remove(entry.position());
             taker.accept(entry);

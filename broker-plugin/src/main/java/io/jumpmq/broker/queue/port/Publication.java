@@ -30,7 +30,7 @@ public final class Publication {
     private final boolean retriesRefusal;
     private final Loop publisherLoop;
     private final Settlement settlement;
-    private RouteStamp route = RouteStamp.NONE;
+    private RouteVersion route = RouteVersion.NONE;
     private boolean isResent;
     private int open;
     private boolean isInSomeQueue;
@@ -100,12 +100,12 @@ public final class Publication {
     }
 
     /** The catalog version by which it was routed. It may change between attempts. */
-    public RouteStamp route() {
+    public RouteVersion route() {
         return route;
     }
 
     /** Sets the {@link #route}, and returns this publication. */
-    public Publication routedBy(RouteStamp stamp) {
+    public Publication routedBy(RouteVersion stamp) {
         route = stamp;
         return this;
     }

@@ -7,7 +7,7 @@ package io.jumpmq.broker.queue.port;
  * @param routedAt the log entry up to which a router had applied the catalog, or {@link #CURRENT} or {@link #STALE}
  * @param round identifies publishes of a router's loop that must stay in order: after refusing one, a node refuses all
  */
-public record RouteStamp(long epoch, long routedAt, long round) {
+public record RouteVersion(long epoch, long routedAt, long round) {
     /** Needs no check. */
     public static final long CURRENT = Long.MAX_VALUE;
 
@@ -18,5 +18,5 @@ public record RouteStamp(long epoch, long routedAt, long round) {
     public static final long NO_ROUND = 0;
 
     /** Of a publish that cannot be routed again. */
-    public static final RouteStamp NONE = new RouteStamp(CURRENT, CURRENT, NO_ROUND);
+    public static final RouteVersion NONE = new RouteVersion(CURRENT, CURRENT, NO_ROUND);
 }

@@ -1,10 +1,10 @@
 package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingKey;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingHistory;
@@ -12,16 +12,16 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.stored.Remainder;
-import io.jumpmq.broker.runtime.DrainTimeouts;
-import io.jumpmq.broker.runtime.DrainTimeouts.Obstacle;
 import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.runtime.RingWaitTimeouts;
+import io.jumpmq.broker.runtime.RingWaitTimeouts.Obstacle;
 import java.util.Set;
 
 /**
- * Ends the {@linkplain Drain drains} of a queue for its leader, when they finish or stall. It polls, so that settlements
+ * Ends the {@linkplain RingWait drains} of a queue for its leader, when they finish or stall. It polls, so that settlements
  * cost nothing, and only while a drain can make progress. On the queue's loop.
  */
-final class DrainWatch {
+final class RingWaitWatch {
     private static final long MAX_POLL_MILLIS = 100;
 
     /** An epoch that the catalog lacks for this long may have been lost with it, in a power failure or a restore. */
@@ -35,7 +35,7 @@ final class DrainWatch {
     private final MessageQueue core;
     private final SafetyWaits safety;
     private final Barriers barriers;
-    private final DrainTimeouts timeouts;
+    private final RingWaitTimeouts timeouts;
     private volatile Remainder remainder;
 
     // Times of the clock of the timeouts.
@@ -52,7 +52,7 @@ final class DrainWatch {
     private long drainedEpoch;
     private long safeEpoch;
 
-    DrainWatch(LeaderContext leader, VirtualHost vhost, MessageQueue core, SafetyWaits safety, Barriers barriers) {
+    RingWaitWatch(LeaderContext leader, VirtualHost vhost, MessageQueue core, SafetyWaits safety, Barriers barriers) {
         this.context = leader.node();
         this.vhost = vhost;
         this.queue = leader.queue();
@@ -61,7 +61,7 @@ final class DrainWatch {
         this.core = core;
         this.safety = safety;
         this.barriers = barriers;
-        this.timeouts = new DrainTimeouts(context, loop);
+        this.timeouts = new RingWaitTimeouts(context, loop);
         this.remainder = core.remainder();
     }
 
@@ -87,7 +87,7 @@ final class DrainWatch {
         if (isAhead && sinceRestart >= CATALOG_LAG_MILLIS) {
             propose(new Command.RaiseQueueEpoch(queue.vhost(), queue.name(), queue.id(), barriers.lastEpoch()));
         }
-        isPolling = watchDrains() || isAhead;
+        isPolling = watchRingWaits() || isAhead;
         if (isPolling) {
             long delay =
                     context.commands().isCutOff() ? MAX_POLL_MILLIS : Math.min(1 + sinceRestart / 8, MAX_POLL_MILLIS);
@@ -96,10 +96,10 @@ final class DrainWatch {
     }
 
     /** Returns whether a drain can make progress before the next restart. */
-    private boolean watchDrains() {
+    private boolean watchRingWaits() {
         long oldestRemoved = core.takeOldestRemoved();
         long known = Math.min(queue.epoch(), barriers.lastEpoch());
-        Drain first = vhost.drains().firstOf(queue.id());
+        RingWait first = vhost.ringWaits().firstOf(queue.id());
         if (first == null || first.epoch() > known) {
             startTimeout(Obstacle.STALLED);
             return false;
@@ -109,7 +109,7 @@ final class DrainWatch {
         if (settled >= first.epoch()) {
             awaitSafety(settled);
         }
-        long awaited = vhost.drains().firstAwaitedBy(queue.id());
+        long awaited = vhost.ringWaits().firstAwaitedBy(queue.id());
         if (awaited < first.epoch() && awaited <= settled) {
             startTimeout(Obstacle.NOT_STARTED);
             return false;
@@ -123,7 +123,7 @@ final class DrainWatch {
         startTimeout(obstacle);
         if (first.epoch() <= awaited) {
             assert safeEpoch <= drainedEpoch : "epoch " + safeEpoch + " ends before it has drained";
-            propose(new Command.EndDrains(queue.vhost(), queue.id(), Math.min(safeEpoch, awaited)));
+            propose(new Command.EndWaits(queue.vhost(), queue.id(), Math.min(safeEpoch, awaited)));
         }
         return true;
     }
@@ -144,27 +144,27 @@ final class DrainWatch {
     /** A paused or delayed key keeps a drain from ending only if that drain's change moves the key. */
     private long passParkedKeys(long settled) {
         long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
-        for (Drain drain : vhost.drains().ofQueue(queue.id())) {
-            if (drain.epoch() > limit) {
+        for (RingWait ringWait : vhost.ringWaits().ofQueue(queue.id())) {
+            if (ringWait.epoch() > limit) {
                 break;
-            } else if (drain.epoch() > Math.max(settled, drainedEpoch) && mayMoveParkedKey(drain)) {
-                return drain.epoch() - 1;
+            } else if (ringWait.epoch() > Math.max(settled, drainedEpoch) && mayMoveParkedKey(ringWait)) {
+                return ringWait.epoch() - 1;
             }
         }
         return Math.max(settled, limit);
     }
 
     /** True also if the ring's history no longer has the change. */
-    private boolean mayMoveParkedKey(Drain drain) {
-        ExchangeRecord exchange = vhost.exchange(drain.exchange());
+    private boolean mayMoveParkedKey(RingWait ringWait) {
+        ExchangeRecord exchange = vhost.exchange(ringWait.exchange());
         if (exchange == null || !(exchange.router() instanceof ConsistentHashRouter ring)) {
             return true;
         }
         return ring.history().stream()
                 .map(RingHistory.Entry::change)
-                .filter(change -> change.after().epoch() == drain.ringEpoch())
+                .filter(change -> change.after().epoch() == ringWait.ringEpoch())
                 .noneMatch(change -> core.keys()
-                        .parkedBefore(barriers.positionOf(drain.epoch()))
+                        .parkedBefore(barriers.positionOf(ringWait.epoch()))
                         .allMatch(key ->
                                 RingKey.of(ring, queue, Set.of(queue), key).staysOrReturns(change)));
     }

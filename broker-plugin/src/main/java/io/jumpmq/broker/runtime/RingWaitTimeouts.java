@@ -3,10 +3,10 @@ package io.jumpmq.broker.runtime;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
@@ -17,13 +17,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The clock and the catalog commands of one watcher of {@linkplain Drain drains}. On that watcher's loop.
+ * The clock and the catalog commands of one watcher of {@linkplain RingWait drains}. On that watcher's loop.
  *
  * <p>Timeouts in a chain of drains do not add up. The first ends only the drains of its own queue, so that the healthy
  * queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first message, and a
  * second timeout ends the rest of the chain.
  */
-public final class DrainTimeouts {
+public final class RingWaitTimeouts {
     /** A longer time between two polls is a pause of this node, and counts towards no timeout. */
     private static final long PAUSE_MILLIS = 1_000;
 
@@ -41,7 +41,7 @@ public final class DrainTimeouts {
     private long clock;
     private long polledMillis;
 
-    public DrainTimeouts(QueueContext context, Loop loop) {
+    public RingWaitTimeouts(QueueContext context, Loop loop) {
         this.context = context;
         this.loop = loop;
     }
@@ -59,41 +59,41 @@ public final class DrainTimeouts {
     }
 
     /** A drain outlasts its ring's deletion, and the policy that made the ring ordered. 0: it never times out. */
-    public static long timeoutMillis(VirtualHost vhost, Drain drain) {
-        ExchangeRecord ring = vhost.exchange(drain.exchange());
+    public static long timeoutMillis(VirtualHost vhost, RingWait ringWait) {
+        ExchangeRecord ring = vhost.exchange(ringWait.exchange());
         RingOrdering ordering = ring == null ? null : ring.ordering();
         return (ordering == null ? RingOrdering.DEFAULT : ordering).timeoutMillis();
     }
 
     /** Ends a queue's oldest drain if it is overdue, and with it the following ones of the same ring that are not chained. */
-    public void check(VirtualHost vhost, QueueRecord losing, Drain first, Obstacle obstacle, long since) {
+    public void check(VirtualHost vhost, QueueRecord losing, RingWait first, Obstacle obstacle, long since) {
         long timeout = timeoutMillis(vhost, first);
-        boolean endsChain = vhost.drains().followsTimeout(first);
+        boolean endsChain = vhost.ringWaits().followsTimeout(first);
         long allowed = endsChain && obstacle == Obstacle.NOT_STARTED ? timeout / 4 : timeout;
-        if (timeout == 0 || clock - since < allowed || vhost.drains().isChained(first)) {
+        if (timeout == 0 || clock - since < allowed || vhost.ringWaits().isChained(first)) {
             return;
         }
         long known = losing.epoch();
-        long last = vhost.drains().ofQueue(losing.id()).stream()
-                .takeWhile(drain -> drain.epoch() <= known
-                        && drain.exchange().equals(first.exchange())
-                        && !vhost.drains().isChained(drain))
-                .mapToLong(Drain::epoch)
+        long last = vhost.ringWaits().ofQueue(losing.id()).stream()
+                .takeWhile(ringWait -> ringWait.epoch() <= known
+                        && ringWait.exchange().equals(first.exchange())
+                        && !vhost.ringWaits().isChained(ringWait))
+                .mapToLong(RingWait::epoch)
                 .reduce(first.epoch(), Math::max);
         boolean isUnreachable = obstacle == Obstacle.UNREACHABLE;
         Command command = context.commands().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)
-                ? new Command.TimeOutDrains(vhost.name(), losing.id(), last, isUnreachable, endsChain)
-                : new Command.EndDrains(vhost.name(), losing.id(), last);
+                ? new Command.TimeOutWaits(vhost.name(), losing.id(), last, isUnreachable, endsChain)
+                : new Command.EndWaits(vhost.name(), losing.id(), last);
         propose(command, changes -> {
             QueueEvent event = endsChain
                     ? new QueueEvent.ChainTimedOut(first.exchange(), first.queue(), isUnreachable)
-                    : new QueueEvent.DrainTimedOut(first.exchange(), first.queue(), timeout, isUnreachable);
+                    : new QueueEvent.WaitTimedOut(first.exchange(), first.queue(), timeout, isUnreachable);
             context.queues().report(losing, event);
             ExchangeRecord ring = vhost.exchange(first.exchange());
             if (ring != null && ring.router() instanceof ConsistentHashRouter router) {
                 router.timeouts()
                         .add(changes.stream()
-                                .filter(Change.DrainEnded.class::isInstance)
+                                .filter(Change.WaitEnded.class::isInstance)
                                 .count());
             }
         });

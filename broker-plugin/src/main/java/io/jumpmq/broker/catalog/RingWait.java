@@ -11,7 +11,7 @@ import java.util.List;
  * @param queue the name of the queue, which may be deleted
  * @param gaining the ids of the queues that wait; none if the change emptied the ring
  */
-public record Drain(String exchange, long ringEpoch, long epoch, long queueId, String queue, List<Long> gaining) {
+public record RingWait(String exchange, long ringEpoch, long epoch, long queueId, String queue, List<Long> gaining) {
     /** False if the change emptied the ring. */
     public boolean isAwaited() {
         return !gaining.isEmpty();

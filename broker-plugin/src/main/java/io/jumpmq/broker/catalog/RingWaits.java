@@ -21,22 +21,22 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unfinished {@linkplain Drain drains} of a virtual host, the oldest first. The catalog's loop changes them; any
+ * The unfinished {@linkplain RingWait drains} of a virtual host, the oldest first. The catalog's loop changes them; any
  * thread reads. A drain is added before its queues get its {@linkplain QueueRecord#epoch epoch}, so a thread that has
  * read a queue's epoch sees all drains up to it.
  */
-public final class Drains {
-    public static final Comparator<Drain> OLDEST_FIRST = (a, b) ->
+public final class RingWaits {
+    public static final Comparator<RingWait> OLDEST_FIRST = (a, b) ->
             a.epoch() == b.epoch() ? Long.compare(a.queueId(), b.queueId()) : Long.compare(a.epoch(), b.epoch());
 
     /** As many as a ring's history has changes. */
     private static final int MAX_LOST_ORDERS = 100;
 
-    private final Map<Long, Set<Drain>> byLosing = new ConcurrentHashMap<>();
-    private final Map<Long, Set<Drain>> byGaining = new ConcurrentHashMap<>();
+    private final Map<Long, Set<RingWait>> byLosing = new ConcurrentHashMap<>();
+    private final Map<Long, Set<RingWait>> byGaining = new ConcurrentHashMap<>();
 
     /** See {@link #followsTimeout}. A snapshot omits them, so no decision may read them. */
-    private final Set<Drain> followingTimeout = new ConcurrentSkipListSet<>(OLDEST_FIRST);
+    private final Set<RingWait> followingTimeout = new ConcurrentSkipListSet<>(OLDEST_FIRST);
 
     /** By exchange and by the ring's epoch. */
     private final Map<String, NavigableMap<Long, LostOrder>> lostOrders = new ConcurrentSkipListMap<>();
@@ -45,11 +45,13 @@ public final class Drains {
     private final Map<Long, QueueRecord> queues = new ConcurrentHashMap<>();
 
     /** Those of one ring. */
-    public List<Drain> of(String exchange) {
-        return all().stream().filter(drain -> drain.exchange().equals(exchange)).toList();
+    public List<RingWait> of(String exchange) {
+        return all().stream()
+                .filter(ringWait -> ringWait.exchange().equals(exchange))
+                .toList();
     }
 
-    public List<Drain> all() {
+    public List<RingWait> all() {
         return byLosing.values().stream()
                 .flatMap(Set::stream)
                 .sorted(OLDEST_FIRST)
@@ -57,17 +59,17 @@ public final class Drains {
     }
 
     /** Those that a queue has to finish. */
-    public Collection<Drain> ofQueue(long queueId) {
+    public Collection<RingWait> ofQueue(long queueId) {
         return Collections.unmodifiableSet(byLosing.getOrDefault(queueId, Set.of()));
     }
 
     /** Those that a queue has to finish and that other queues wait for, as they are now. */
-    public List<Drain> awaitedOf(long queueId) {
-        return ofQueue(queueId).stream().filter(Drain::isAwaited).toList();
+    public List<RingWait> awaitedOf(long queueId) {
+        return ofQueue(queueId).stream().filter(RingWait::isAwaited).toList();
     }
 
     /** Those that a queue waits for. */
-    public Collection<Drain> awaitedBy(long queueId) {
+    public Collection<RingWait> awaitedBy(long queueId) {
         return Collections.unmodifiableSet(byGaining.getOrDefault(queueId, Set.of()));
     }
 
@@ -78,41 +80,41 @@ public final class Drains {
 
     /** The epoch of the first drain that a queue waits for; {@link Long#MAX_VALUE} if there is none. */
     public long firstAwaitedBy(long queueId) {
-        Drain first = first(awaitedBy(queueId));
+        RingWait first = first(awaitedBy(queueId));
         return first == null ? Long.MAX_VALUE : first.epoch();
     }
 
     /** The oldest that a queue has to finish. */
-    public @Nullable Drain firstOf(long queueId) {
+    public @Nullable RingWait firstOf(long queueId) {
         return first(ofQueue(queueId));
     }
 
-    private static @Nullable Drain first(Collection<Drain> drains) {
-        Iterator<Drain> each = drains.iterator();
+    private static @Nullable RingWait first(Collection<RingWait> ringWaits) {
+        Iterator<RingWait> each = ringWaits.iterator();
         return each.hasNext() ? each.next() : null;
     }
 
     /** Whether its queue waits for an earlier drain. Then it cannot end: a key may have moved twice. */
-    public boolean isChained(Drain drain) {
-        return firstAwaitedBy(drain.queueId()) < drain.epoch();
+    public boolean isChained(RingWait ringWait) {
+        return firstAwaitedBy(ringWait.queueId()) < ringWait.epoch();
     }
 
     /** The drains that are chained to these, directly or through others. */
-    public Set<Drain> chainedTo(Collection<Drain> roots) {
-        Set<Drain> chain = new TreeSet<>(OLDEST_FIRST);
+    public Set<RingWait> chainedTo(Collection<RingWait> roots) {
+        Set<RingWait> chain = new TreeSet<>(OLDEST_FIRST);
         roots.forEach(root -> extend(chain, root));
         return chain;
     }
 
     /** The oldest drains go first, so a queue's first visit finds all of its drains that belong to the chain. */
-    private void extend(Set<Drain> chain, Drain root) {
+    private void extend(Set<RingWait> chain, RingWait root) {
         Set<Long> visited = new HashSet<>();
-        Queue<Drain> pending = new PriorityQueue<>(OLDEST_FIRST);
-        for (Drain awaited = root; awaited != null; awaited = pending.poll()) {
+        Queue<RingWait> pending = new PriorityQueue<>(OLDEST_FIRST);
+        for (RingWait awaited = root; awaited != null; awaited = pending.poll()) {
             for (long id : awaited.gaining()) {
-                for (Drain drain : visited.add(id) ? ofQueue(id) : List.<Drain>of()) {
-                    if (drain.epoch() > awaited.epoch() && chain.add(drain)) {
-                        pending.add(drain);
+                for (RingWait ringWait : visited.add(id) ? ofQueue(id) : List.<RingWait>of()) {
+                    if (ringWait.epoch() > awaited.epoch() && chain.add(ringWait)) {
+                        pending.add(ringWait);
                     }
                 }
             }
@@ -120,8 +122,8 @@ public final class Drains {
     }
 
     /** Whether it was chained to a drain that has timed out. */
-    public boolean followsTimeout(Drain drain) {
-        return followingTimeout.contains(drain);
+    public boolean followsTimeout(RingWait ringWait) {
+        return followingTimeout.contains(ringWait);
     }
 
     /** The first wait that a ring gave up for each of its last such changes, the newest change first. */
@@ -146,28 +148,28 @@ public final class Drains {
                 .filter(id ->
                         !queues.containsKey(id)) // Any other queue has the epoch of its last drain, or a later one.
                 .flatMap(id -> ofQueue(id).stream())
-                .mapToLong(Drain::epoch)
+                .mapToLong(RingWait::epoch)
                 .reduce(ofQueues, Math::max);
     }
 
-    void begin(Drain drain) {
-        assert !drain.gaining().contains(drain.queueId()) : drain + " waits for itself";
-        add(byLosing, drain.queueId(), drain);
-        drain.gaining().forEach(id -> add(byGaining, id, drain));
+    void begin(RingWait ringWait) {
+        assert !ringWait.gaining().contains(ringWait.queueId()) : ringWait + " waits for itself";
+        add(byLosing, ringWait.queueId(), ringWait);
+        ringWait.gaining().forEach(id -> add(byGaining, id, ringWait));
     }
 
     /** Ends a queue's drains in a range of epochs. Returns the ids of the queues whose gates this moves. */
     Set<Long> end(long queueId, long firstEpoch, long lastEpoch) {
         Set<Long> released = new LinkedHashSet<>();
-        for (Drain drain : ofQueue(queueId)) {
-            if (drain.epoch() > lastEpoch) {
+        for (RingWait ringWait : ofQueue(queueId)) {
+            if (ringWait.epoch() > lastEpoch) {
                 break;
-            } else if (drain.epoch() >= firstEpoch) {
-                remove(byLosing, queueId, drain);
-                followingTimeout.remove(drain);
-                for (long id : drain.gaining()) {
-                    remove(byGaining, id, drain);
-                    if (firstAwaitedBy(id) > drain.epoch()) {
+            } else if (ringWait.epoch() >= firstEpoch) {
+                remove(byLosing, queueId, ringWait);
+                followingTimeout.remove(ringWait);
+                for (long id : ringWait.gaining()) {
+                    remove(byGaining, id, ringWait);
+                    if (firstAwaitedBy(id) > ringWait.epoch()) {
                         released.add(id);
                     }
                 }
@@ -176,13 +178,14 @@ public final class Drains {
         return released;
     }
 
-    private static void add(Map<Long, Set<Drain>> index, long queueId, Drain drain) {
+    private static void add(Map<Long, Set<RingWait>> index, long queueId, RingWait ringWait) {
         index.computeIfAbsent(queueId, unused -> new ConcurrentSkipListSet<>(OLDEST_FIRST))
-                .add(drain);
+                .add(ringWait);
     }
 
-    private static void remove(Map<Long, Set<Drain>> index, long queueId, Drain drain) {
-        index.computeIfPresent(queueId, (unused, drains) -> drains.remove(drain) && drains.isEmpty() ? null : drains);
+    private static void remove(Map<Long, Set<RingWait>> index, long queueId, RingWait ringWait) {
+        index.computeIfPresent(
+                queueId, (unused, ringWaits) -> ringWaits.remove(ringWait) && ringWaits.isEmpty() ? null : ringWaits);
     }
 
     void raise(QueueRecord queue, long epoch) {
@@ -197,9 +200,9 @@ public final class Drains {
     /** A drain is about to time out. */
     void timingOut(long queueId, String exchange, long ringEpoch) {
         ofQueue(queueId).stream()
-                .filter(drain ->
-                        drain.ringEpoch() == ringEpoch && drain.exchange().equals(exchange))
-                .forEach(drain -> extend(followingTimeout, drain));
+                .filter(ringWait ->
+                        ringWait.ringEpoch() == ringEpoch && ringWait.exchange().equals(exchange))
+                .forEach(ringWait -> extend(followingTimeout, ringWait));
     }
 
     void record(String exchange, LostOrder lost) {
@@ -219,7 +222,7 @@ public final class Drains {
         List<Change> changes = new ArrayList<>();
         lostOrders.forEach((exchange, all) ->
                 all.values().forEach(lost -> changes.add(new Change.OrderLost(vhost, exchange, lost))));
-        all().forEach(drain -> changes.add(new Change.DrainBegun(vhost, drain)));
+        all().forEach(ringWait -> changes.add(new Change.WaitBegun(vhost, ringWait)));
         new TreeMap<>(queues)
                 .forEach((id, queue) ->
                         changes.add(new Change.QueueEpochRaised(vhost, queue.name(), id, queue.epoch())));

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /** One loop's consumers of one queue, from their subscription to their departure. */
-final class Consumers {
+final class OriginConsumers {
     /** Consumers that leave, with the deliveries that return in the same step. */
     private static final class Departure {
         final List<FailoverConsumer> consumers;
@@ -48,7 +48,7 @@ final class Consumers {
     private final Set<Departure> departures = new LinkedHashSet<>();
     private long count;
 
-    Consumers(OriginQueue owner) {
+    OriginConsumers(OriginQueue owner) {
         this.owner = owner;
     }
 

@@ -4,11 +4,11 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.Drain;
-import io.jumpmq.broker.catalog.Drains;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingDraft;
+import io.jumpmq.broker.catalog.RingWait;
+import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.ring.Movement;
@@ -29,15 +29,15 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which {@linkplain Drain drains} of a virtual host begin and end as a result of a command's other changes. */
-final class DrainDecisions {
+/** Decides which {@linkplain RingWait drains} of a virtual host begin and end as a result of a command's other changes. */
+final class RingWaitDecisions {
     /** While a queue has so many drains, its ordered rings accept only removals. */
     static final int MAX_DRAINS_PER_QUEUE = 1_000;
 
     private record Losing(long id, String name) {}
 
     private final VirtualHost vhost;
-    private final Drains drains;
+    private final RingWaits ringWaits;
     private final Map<String, RingDraft> rings = new TreeMap<>();
     private final Set<Long> deleted = new HashSet<>();
     private final Set<Change> ended = new HashSet<>();
@@ -45,12 +45,12 @@ final class DrainDecisions {
     /** By queue id, the epoch up to which all of its drains end. */
     private final Map<Long, Long> endedUpTo = new HashMap<>();
 
-    private final List<Drain> begun = new ArrayList<>();
+    private final List<RingWait> begun = new ArrayList<>();
     private final Map<QueueRecord, Long> epochs = new LinkedHashMap<>();
 
-    private DrainDecisions(VirtualHost vhost) {
+    private RingWaitDecisions(VirtualHost vhost) {
         this.vhost = vhost;
-        this.drains = vhost.drains();
+        this.ringWaits = vhost.ringWaits();
     }
 
     /** A command's changes, followed by those that they cause here. */
@@ -58,9 +58,9 @@ final class DrainDecisions {
         if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS)) {
             return changes;
         }
-        Map<String, DrainDecisions> byVhost = new TreeMap<>();
-        Function<String, DrainDecisions> in =
-                vhost -> byVhost.computeIfAbsent(vhost, name -> new DrainDecisions(catalog.requireVhost(name)));
+        Map<String, RingWaitDecisions> byVhost = new TreeMap<>();
+        Function<String, RingWaitDecisions> in =
+                vhost -> byVhost.computeIfAbsent(vhost, name -> new RingWaitDecisions(catalog.requireVhost(name)));
         for (Change change : changes) {
             if (change instanceof Change.OfRing ofRing) {
                 in.apply(ofRing.vhost()).draft(ofRing);
@@ -68,9 +68,9 @@ final class DrainDecisions {
                 in.apply(exchange.vhost()).rings.remove(exchange.name());
             } else if (change instanceof Change.QueueDeleted queue) {
                 in.apply(queue.vhost()).delete(queue.name());
-            } else if (change instanceof Change.DrainEnded drain) {
-                in.apply(drain.vhost()).ended.add(drain);
-            } else if (change instanceof Change.DrainsEnded all) {
+            } else if (change instanceof Change.WaitEnded ringWait) {
+                in.apply(ringWait.vhost()).ended.add(ringWait);
+            } else if (change instanceof Change.WaitsEnded all) {
                 in.apply(all.vhost()).endedUpTo.put(all.queueId(), all.epoch());
             } else if (change instanceof Change.VhostDeleted vhost) {
                 byVhost.remove(vhost.name());
@@ -104,7 +104,7 @@ final class DrainDecisions {
     }
 
     private void addTo(List<Change> changes, boolean isRemoval, boolean mayGroup) {
-        long epoch = rings.isEmpty() ? 0 : drains.lastEpoch();
+        long epoch = rings.isEmpty() ? 0 : ringWaits.lastEpoch();
         for (Map.Entry<String, RingDraft> ring : rings.entrySet()) {
             begin(ring.getKey(), ring.getValue().change(), ++epoch);
         }
@@ -114,7 +114,7 @@ final class DrainDecisions {
         if (mayGroup && rings.size() == 1) {
             addGrouped(changes);
         } else {
-            begun.forEach(drain -> changes.add(new Change.DrainBegun(vhost.name(), drain)));
+            begun.forEach(ringWait -> changes.add(new Change.WaitBegun(vhost.name(), ringWait)));
         }
         epochs.forEach((queue, raised) ->
                 changes.add(new Change.QueueEpochRaised(vhost.name(), queue.name(), queue.id(), raised)));
@@ -127,21 +127,21 @@ final class DrainDecisions {
      */
     private void addGrouped(List<Change> changes) {
         Set<Long> gaining = new HashSet<>();
-        begun.forEach(drain -> gaining.addAll(drain.gaining()));
-        Map<List<Long>, List<Drain>> groups = new LinkedHashMap<>();
-        for (Drain drain : begun) {
-            if (gaining.contains(drain.queueId()) || !remains(drain.queueId(), drain.queue())) {
-                changes.add(new Change.DrainBegun(vhost.name(), drain));
+        begun.forEach(ringWait -> gaining.addAll(ringWait.gaining()));
+        Map<List<Long>, List<RingWait>> groups = new LinkedHashMap<>();
+        for (RingWait ringWait : begun) {
+            if (gaining.contains(ringWait.queueId()) || !remains(ringWait.queueId(), ringWait.queue())) {
+                changes.add(new Change.WaitBegun(vhost.name(), ringWait));
             } else {
-                groups.computeIfAbsent(drain.gaining(), unused -> new ArrayList<>())
-                        .add(drain);
-                epochs.remove(vhost.requireQueue(drain.queue()));
+                groups.computeIfAbsent(ringWait.gaining(), unused -> new ArrayList<>())
+                        .add(ringWait);
+                epochs.remove(vhost.requireQueue(ringWait.queue()));
             }
         }
         groups.forEach((waiting, group) -> {
-            Drain first = group.get(0);
-            List<String> losing = group.stream().map(Drain::queue).toList();
-            changes.add(new Change.DrainsBegun(
+            RingWait first = group.get(0);
+            List<String> losing = group.stream().map(RingWait::queue).toList();
+            changes.add(new Change.WaitsBegun(
                     vhost.name(), first.exchange(), first.ringEpoch(), first.epoch(), losing, waiting));
         });
     }
@@ -162,7 +162,8 @@ final class DrainDecisions {
             }
         }
         moves.forEach((from, gaining) -> {
-            begun.add(new Drain(exchange, change.after().epoch(), epoch, from.id(), from.name(), List.copyOf(gaining)));
+            begun.add(new RingWait(
+                    exchange, change.after().epoch(), epoch, from.id(), from.name(), List.copyOf(gaining)));
             if (remains(from.id(), from.name())) {
                 epochs.put(vhost.requireQueue(from.name()), epoch);
             }
@@ -172,9 +173,9 @@ final class DrainDecisions {
     /** @param member null for an empty ring, whose keys come from the queues that left it last and still drain */
     private List<Losing> previousOwners(String exchange, @Nullable RingMember member) {
         if (member == null) {
-            return drains.of(exchange).stream()
-                    .filter(drain -> drain.gaining().isEmpty())
-                    .map(drain -> new Losing(drain.queueId(), drain.queue()))
+            return ringWaits.of(exchange).stream()
+                    .filter(ringWait -> ringWait.gaining().isEmpty())
+                    .map(ringWait -> new Losing(ringWait.queueId(), ringWait.queue()))
                     .toList();
         }
         QueueRecord queue = queueOf(member);
@@ -190,11 +191,12 @@ final class DrainDecisions {
         return queue != null && queue.id() == id && !deleted.contains(id);
     }
 
-    private void requireWithinLimit(Drain drain) {
-        if (drains.ofQueue(drain.queueId()).size() >= MAX_DRAINS_PER_QUEUE) {
+    private void requireWithinLimit(RingWait ringWait) {
+        if (ringWaits.ofQueue(ringWait.queueId()).size() >= MAX_DRAINS_PER_QUEUE) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
-                    "cannot change ordered " + vhost.requireExchange(drain.exchange()) + ": queue '" + drain.queue()
+                    "cannot change ordered " + vhost.requireExchange(ringWait.exchange()) + ": queue '"
+                            + ringWait.queue()
                             + "' has not drained after " + MAX_DRAINS_PER_QUEUE
                             + " earlier changes; start its consumers, or run 'jumpmq ring release'");
         }
@@ -202,23 +204,23 @@ final class DrainDecisions {
 
     /** A deleted queue has no leader to report, and is drained once it waits for no earlier drain. */
     private void endThoseOfDeletedQueues(List<Change> changes) {
-        Stream<Drain> earlier = drains.losingQueues().stream()
-                .filter(id -> drains.queue(id) == null || deleted.contains(id))
-                .flatMap(id -> drains.ofQueue(id).stream());
-        Stream<Drain> added = begun.stream().filter(drain -> !remains(drain.queueId(), drain.queue()));
-        for (Drain drain :
-                Stream.concat(earlier, added).sorted(Drains.OLDEST_FIRST).toList()) {
-            boolean isChained = drains.awaitedBy(drain.queueId()).stream()
-                    .anyMatch(awaited -> awaited.epoch() < drain.epoch() && !hasEnded(awaited));
-            if (!isChained && !hasEnded(drain)) {
-                ended.add(DrainEndings.end(vhost, drain));
-                changes.add(DrainEndings.end(vhost, drain));
+        Stream<RingWait> earlier = ringWaits.losingQueues().stream()
+                .filter(id -> ringWaits.queue(id) == null || deleted.contains(id))
+                .flatMap(id -> ringWaits.ofQueue(id).stream());
+        Stream<RingWait> added = begun.stream().filter(ringWait -> !remains(ringWait.queueId(), ringWait.queue()));
+        for (RingWait ringWait :
+                Stream.concat(earlier, added).sorted(RingWaits.OLDEST_FIRST).toList()) {
+            boolean isChained = ringWaits.awaitedBy(ringWait.queueId()).stream()
+                    .anyMatch(awaited -> awaited.epoch() < ringWait.epoch() && !hasEnded(awaited));
+            if (!isChained && !hasEnded(ringWait)) {
+                ended.add(RingWaitEndings.end(vhost, ringWait));
+                changes.add(RingWaitEndings.end(vhost, ringWait));
             }
         }
     }
 
-    private boolean hasEnded(Drain drain) {
-        return drain.epoch() <= endedUpTo.getOrDefault(drain.queueId(), 0L)
-                || ended.contains(DrainEndings.end(vhost, drain));
+    private boolean hasEnded(RingWait ringWait) {
+        return ringWait.epoch() <= endedUpTo.getOrDefault(ringWait.queueId(), 0L)
+                || ended.contains(RingWaitEndings.end(vhost, ringWait));
     }
 }

@@ -11,7 +11,7 @@ import java.util.Map;
  * burst of binds one barrier and one catalog command of each queue serve all changes since the last round. A late barrier
  * only lengthens a wait, and a publish by a newer route sets it at once. On the catalog's loop.
  */
-final class DrainRounds {
+final class BarrierRounds {
     /** The longest pause after a round, for each of its queues. */
     private static final long MILLIS_PER_QUEUE = 20;
 
@@ -34,7 +34,7 @@ final class DrainRounds {
     private long lastChangeMillis;
     private long pauseMillis;
 
-    DrainRounds(QueueContext context) {
+    BarrierRounds(QueueContext context) {
         this.context = context;
         this.loop = context.commands().loop();
     }
@@ -64,7 +64,7 @@ final class DrainRounds {
             timer.cancel();
             lastRoundMillis = loop.nowMillis();
             pauseMillis = Math.min(pending.size() * MILLIS_PER_QUEUE, MAX_PAUSE_MILLIS);
-            pending.keySet().forEach(context.queues()::drainsChanged);
+            pending.keySet().forEach(context.queues()::ringWaitsChanged);
             pending.clear();
         }
     }

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * @param isHere whether the leader is on this node
  * @param leader its port now, or one that answers that there is no leader. Any thread
  */
-public record Route(ReplicaSet replicas, boolean isHere, Supplier<LeaderPort> leader) {
+public record LeaderLocation(ReplicaSet replicas, boolean isHere, Supplier<LeaderPort> leader) {
     public QueueSite site() {
         return replicas.site();
     }

@@ -1,9 +1,9 @@
 package io.jumpmq.management.api;
 
 import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.Drain;
-import io.jumpmq.broker.catalog.Drains;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingWait;
+import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import java.util.List;
@@ -19,26 +19,27 @@ import org.jspecify.annotations.Nullable;
  * @param waiting their names, in order
  * @param isChained whether the draining queue itself waits for an earlier change
  */
-public record RingWait(Drain drain, List<String> waiting, boolean isChained) {
+public record ReportedWait(RingWait ringWait, List<String> waiting, boolean isChained) {
     /** Those of a virtual host by exchange, the oldest first. */
-    public static Map<String, List<RingWait>> byExchange(VirtualHost vhost) {
-        Drains drains = vhost.drains();
-        return drains.all().stream()
-                .map(drain -> new RingWait(drain, gaining(drain, drains), drains.isChained(drain)))
+    public static Map<String, List<ReportedWait>> byExchange(VirtualHost vhost) {
+        RingWaits ringWaits = vhost.ringWaits();
+        return ringWaits.all().stream()
+                .map(ringWait ->
+                        new ReportedWait(ringWait, gaining(ringWait, ringWaits), ringWaits.isChained(ringWait)))
                 .filter(wait -> !wait.waiting.isEmpty())
-                .collect(Collectors.groupingBy(wait -> wait.drain.exchange()));
+                .collect(Collectors.groupingBy(wait -> wait.ringWait.exchange()));
     }
 
-    private static List<String> gaining(Drain drain, Drains drains) {
-        return drain.gaining().stream()
-                .flatMap(id -> Stream.ofNullable(drains.queue(id)))
+    private static List<String> gaining(RingWait ringWait, RingWaits ringWaits) {
+        return ringWait.gaining().stream()
+                .flatMap(id -> Stream.ofNullable(ringWaits.queue(id)))
                 .map(QueueRecord::name)
                 .sorted()
                 .toList();
     }
 
     /** The distinct queues that wait. */
-    public static List<String> queues(List<RingWait> waits) {
+    public static List<String> queues(List<ReportedWait> waits) {
         return waits.stream()
                 .flatMap(wait -> wait.waiting.stream())
                 .distinct()
@@ -49,8 +50,8 @@ public record RingWait(Drain drain, List<String> waiting, boolean isChained) {
     /** Names in a queue's document the rings whose changes it waits for, if there are any. */
     static void addRings(Map<String, @Nullable Object> document, Broker broker, QueueRecord queue) {
         List<String> rings = Stream.ofNullable(broker.catalog().vhost(queue.vhost()))
-                .flatMap(vhost -> vhost.drains().awaitedBy(queue.id()).stream())
-                .map(Drain::exchange)
+                .flatMap(vhost -> vhost.ringWaits().awaitedBy(queue.id()).stream())
+                .map(RingWait::exchange)
                 .distinct()
                 .toList();
         if (!rings.isEmpty()) {
@@ -60,9 +61,9 @@ public record RingWait(Drain drain, List<String> waiting, boolean isChained) {
 
     /** At most so many messages are still to be settled. Empty unless this node leads the draining queue. */
     public OptionalLong messages(Broker broker, VirtualHost vhost) {
-        QueueRecord queue = vhost.drains().queue(drain.queueId());
+        QueueRecord queue = vhost.ringWaits().queue(ringWait.queueId());
         QueueLeader leader =
                 queue == null ? null : broker.queues().localQueue(queue.site().id());
-        return leader == null ? OptionalLong.empty() : OptionalLong.of(leader.messagesBefore(drain.epoch()));
+        return leader == null ? OptionalLong.empty() : OptionalLong.of(leader.messagesBefore(ringWait.epoch()));
     }
 }
