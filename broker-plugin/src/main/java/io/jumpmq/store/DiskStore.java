@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Opens, starts and closes the three parts of a data directory: messages, catalog and Raft log.
  *
- * <p>A failed write or flush ends the store, because only the next start can find out what the files hold. It calls {@code
- * onFailure} once and confirms nothing more.
+ * <p>A failed write or flush stops the store for good, because only recovery at the next start can determine what the
+ * files hold. The store then calls {@code onFailure} once and confirms nothing more.
  */
 public final class DiskStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -59,7 +59,7 @@ public final class DiskStore {
     private static final int MAX_READERS = 8;
 
     /**
-     * What a simulation replaces.
+     * The dependencies that a simulation replaces.
      *
      * @param workers creates a named executor that runs one task at a time
      */
@@ -175,7 +175,7 @@ public final class DiskStore {
         DataDirectory.delete(directory);
     }
 
-    /** The catalog as it was recorded; empty for a new directory. */
+    /** The recorded changes that rebuild the catalog; empty for a new directory. */
     public List<Change> recoveredChanges() {
         return found.catalog().plain();
     }
@@ -214,7 +214,7 @@ public final class DiskStore {
         return recorder;
     }
 
-    /** Opens the Raft log: once, after {@link #start}. */
+    /** Opens the Raft log. Call this at most once, after {@link #start}. */
     public DiskRaftStore.Opened openRaftStore(RaftStoreSerializer serializer) throws IOException {
         return raft.open(incarnation.node(), serializer, context.journal().step());
     }
@@ -225,7 +225,7 @@ public final class DiskStore {
         messages.startThreads();
     }
 
-    /** All of {@link #start} but the threads. */
+    /** Does everything that {@link #start} does, except starting the threads. */
     void begin(List<Change> catalog) throws IOException {
         MessageSegments segments = context.segments();
         context.journal().belongTo(incarnation);
@@ -254,7 +254,7 @@ public final class DiskStore {
     }
 
     /**
-     * Flushes all that was handed over and records a clean shutdown. Nothing may be handed over afterwards.
+     * Flushes all submitted work and records a clean shutdown. No work may be submitted afterwards.
      *
      * @param seen the last position that each queue has delivered, by id
      */

@@ -20,10 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The flushed part of a running store, which is what a power loss would leave. Flushed bytes never change, and an open file outlives
- * its deletion, so the store goes on writing and compacting meanwhile.
+ * A backup of the flushed part of a running store, which is what a power loss would leave. Flushed bytes never change,
+ * and an open file outlives its deletion, so the store goes on writing and compacting meanwhile.
  *
- * <p>Messages are taken before the catalog, which must know their queues, and that before the Raft log, whose entries it has applied.
+ * <p>The order matters. The messages are captured first, because the catalog must know their queues. The Raft log is
+ * captured last, because it must contain the entries that the catalog has applied.
  */
 final class OpenBackup implements Backup {
     private static final int ATTEMPTS = 5;
@@ -43,7 +44,7 @@ final class OpenBackup implements Backup {
         this.disks = disks;
     }
 
-    /** Begins again if the store deletes a file before it is open. */
+    /** Opens all files, and starts over if the store deletes one before it is open. */
     static Backup of(StoreDisks disks) throws IOException {
         for (int attempt = 1; ; attempt++) {
             OpenBackup backup = new OpenBackup(disks);
@@ -61,7 +62,9 @@ final class OpenBackup implements Backup {
 
     private void open() throws IOException {
         Manifest catalog =
-                Manifest.read(disks.catalog()); // First: a later snapshot may forget a queue that has messages here.
+                Manifest.read(disks
+                        .catalog()); // Read first, because a later snapshot may omit a queue that still has messages in
+                                     // this backup.
         openMessages();
         long generation = catalog.last();
         Watermark flushed = flushed(CATALOG, generation, Segment.HEAD_BYTES);
@@ -70,7 +73,9 @@ final class OpenBackup implements Backup {
         requireUnchanged(CATALOG, catalog);
         for (String name : disks.catalog().list()) {
             if (name.equals(IncarnationFile.NAME) || name.equals(LostDataMark.NAME)) {
-                parts.add(part(CATALOG + "/" + name, disks.catalog().read(name))); // Copied: it may be replaced.
+                parts.add(part(
+                        CATALOG + "/" + name,
+                        disks.catalog().read(name))); // Copied into memory, because the store may replace the file.
             }
         }
         addManifest(CATALOG, catalog, flushed);
@@ -82,8 +87,9 @@ final class OpenBackup implements Backup {
 
     private void openMessages() throws IOException {
         long first = Manifest.read(disks.messages()).first();
-        Watermark flushed =
-                Watermark.read(disks.messages()); // Second: it covers what replaced the segments before the first.
+        Watermark flushed = Watermark.read(disks
+                .messages()); // Read after the manifest, so that it covers the copies of messages from segments that
+                              // were compacted away.
         for (long number = first; number < flushed.number(); number++) {
             add(MESSAGES, Segment.name(number), Long.MAX_VALUE);
         }

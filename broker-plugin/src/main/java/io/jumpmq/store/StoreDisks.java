@@ -7,16 +7,16 @@ import java.nio.file.Path;
 import java.util.function.BiFunction;
 
 /**
- * The directories of a data directory.
+ * The three subdirectories of a data directory.
  *
- * @param consensus empty, and not even there, as long as the node belongs to no cluster
+ * @param consensus the Raft log's directory, which does not exist until the node joins a cluster
  */
 public record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
     public static final String CATALOG = "catalog";
     public static final String MESSAGES = "messages";
     public static final String CONSENSUS = "consensus";
 
-    /** The one with that name. */
+    /** The subdirectory with this name. */
     public Disk of(String directory) {
         return switch (directory) {
             case CATALOG -> catalog;
@@ -25,7 +25,7 @@ public record StoreDisks(Disk catalog, Disk messages, Disk consensus) {
         };
     }
 
-    /** Those of a directory that is only looked at. */
+    /** Opens the subdirectories of a data directory for inspection. */
     public static StoreDisks of(Path directory) throws IOException {
         return new StoreDisks(
                 new FileDisk(directory.resolve(CATALOG)),

@@ -19,15 +19,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What the files of a store hold, catalog and messages together. Changes nothing: a start goes on from it, an inspection
- * tells it.
+ * The recovered contents of a data directory. Reading changes no file, so a start and an inspection share this code.
  */
 public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, RaftRecovery.Found consensus) {
 
     /**
      * Reads all files.
      *
-     * @param damage told of what is wrong with them
+     * @param damage receives each problem that is found
      */
     public static StoreRecovery read(
             StoreDisks disks, MessageSegments.Supply supply, long segmentBytes, DamageHandler damage)
@@ -77,7 +76,10 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
         }
     }
 
-    /** A log belongs to a node, and a catalog that has applied some of it to that log. */
+    /**
+     * Checks that the Raft log belongs to the catalog's node, and that it exists if the catalog has applied entries
+     * from it.
+     */
     private static void agree(CatalogRecovery.Found catalog, RaftRecovery.Found consensus, DamageHandler damage)
             throws DamagedException {
         NodeId owner = consensus.owner();
@@ -98,8 +100,8 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
     }
 
     /**
-     * Messages of a queue that the catalog has never heard of: they have outrun it on their way to the disk, and nobody was
-     * told of them, or the catalog has lost something.
+     * Checks messages of a queue that the catalog does not know. If they lie beyond the flush watermark, they reached
+     * the disk before the declaration and were never confirmed. Otherwise the catalog has lost data.
      */
     private static void explain(long queue, SegmentRecovery messages, DamageHandler damage) throws DamagedException {
         Watermark first = messages.log().index().firstPlace(queue);

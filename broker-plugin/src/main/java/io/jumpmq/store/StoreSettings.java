@@ -3,26 +3,26 @@ package io.jumpmq.store;
 import java.time.Duration;
 
 /**
- * How messages are kept.
+ * The settings of the message store.
  *
- * @param segmentBytes size of a file of the log
- * @param flushEvery zero: everything is flushed before it is confirmed. Else flushing happens so often, and what was confirmed
- *     since the last time may be lost when the machine (not just the process) dies
- * @param diskFreeLimitBytes publishers wait while the disk has less than this left
- * @param maxUnflushedBytes publishers wait while more than this is on its way to the disk
- * @param onDamage what becomes of a queue with a message that cannot be read any more
+ * @param segmentBytes the size of a segment file
+ * @param flushEvery zero flushes every message before its confirm. Otherwise the store flushes at this interval, and a
+ *     crash of the machine (not just the process) may lose the messages confirmed since the last flush
+ * @param diskFreeLimitBytes publishers are blocked while the disk has less free space than this
+ * @param maxUnflushedBytes publishers are blocked while more than this waits to be flushed
+ * @param onDamage what a queue does when it reaches an unreadable message
  */
 public record StoreSettings(
         long segmentBytes, Duration flushEvery, long diskFreeLimitBytes, long maxUnflushedBytes, OnDamage onDamage) {
-    /** What becomes of a queue with a message that cannot be read any more. */
+    /** What a queue does when it reaches an unreadable message. */
     public enum OnDamage {
-        /** It goes on behind it. */
+        /** The queue quarantines the message and continues with the next one. */
         QUARANTINE,
-        /** It delivers nothing any more, until it is purged. */
+        /** The queue delivers nothing more until it is purged. */
         STOP
     }
 
-    /** As RabbitMQ, stops publishers at 50 MB of free disk. */
+    /** The defaults. As in RabbitMQ, publishers are blocked below 50 MB of free disk space. */
     public static final StoreSettings DEFAULT =
             new StoreSettings(64L << 20, Duration.ZERO, 50_000_000, 64L << 20, OnDamage.QUARANTINE);
 

@@ -11,14 +11,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Notices when another disk's files are deleted, moved or replaced behind its back. A file that is gone can still be written to,
- * as long as it is open; so each flush looks whether the file is there, and {@link #check} sees to those that nobody writes
- * to. Summaries are not missed: they may be deleted at any time.
+ * Detects when another process deletes, moves or replaces the files of a disk. Writes to a deleted file succeed while
+ * it is open, so each flush checks that its file still exists, and {@link #check} covers the idle files. Segment
+ * summaries are not watched, because they may be deleted at any time.
  */
 final class WatchedDisk extends ForwardingDisk {
     private final Path directory;
 
-    /** Of the files that are there, by name. A name and its key change together: guarded by this. */
+    /** The identity of each existing file, by name. Guarded by this, so that a name and its key change together. */
     private final Map<String, FileKey> keys = new HashMap<>();
 
     WatchedDisk(Path directory, Disk disk) {
@@ -27,9 +27,9 @@ final class WatchedDisk extends ForwardingDisk {
     }
 
     /**
-     * Returns if all files that were made or opened, and not deleted, are there.
+     * Checks that every file that the store has created or opened, and not deleted, still exists.
      *
-     * @throws IOException for the first that is not
+     * @throws IOException for the first file that is missing or replaced
      */
     synchronized void check() throws IOException {
         for (Map.Entry<String, FileKey> file : keys.entrySet()) {

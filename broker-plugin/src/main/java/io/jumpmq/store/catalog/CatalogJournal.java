@@ -22,21 +22,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The catalog's changes in a file, behind a snapshot in another: a generation. A new snapshot begins a new generation.
+ * Stores the catalog as a snapshot file and a journal file of later changes. The pair is called a generation, and each
+ * new snapshot begins a new one.
  *
- * <p>Records are those of {@link Records}, with the generation for the segment's number; their payloads are those of {@link
- * ChangeCodec}.
+ * <p>The files use the {@link Records} format, with the generation in place of the segment number. {@link ChangeCodec}
+ * encodes the payloads.
  */
 public final class CatalogJournal {
     private static final String SNAPSHOT = ".snapshot";
     private static final String JOURNAL = ".journal";
 
-    /** A journal longer than this, and than twice its snapshot, is replaced by a new snapshot. */
+    /** A journal that exceeds both this size and twice its snapshot is replaced by a new snapshot. */
     private static final long LONG_BYTES = 4 << 20;
 
     private static final int FLUSHED_SIZE = Records.size(2);
 
-    /** A record of a decision that has more is followed by another. */
+    /** A decision larger than this is split into several records. */
     private static final int PART_BYTES = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -46,24 +47,27 @@ public final class CatalogJournal {
     private final DualSlotFile watermark;
     private final long step;
 
-    /** Held while the file is flushed, or becomes another; the rest is guarded by this. Taken last. */
+    /**
+     * Held while the journal file is flushed or replaced. All other state is guarded by this, which must be locked
+     * first.
+     */
     private final Object flushing = new Object();
 
     private long generation;
     private Disk.File journal;
 
-    /** Size of the file: behind the end are zeros, so that the disk has given the room. */
+    /** The file's size. The part after {@link #end} is filled with zeros, so its disk space is already allocated. */
     private long allocated;
 
     private long snapshotBytes;
 
-    /** Up to where was written, for whoever flushes. */
+    /** The end of the written records. The flushing thread reads it. */
     private volatile long end;
 
     private volatile long flushedEnd;
     private long toldFlushed;
 
-    /** A journal whose first {@link #snapshot} begins the generation after this one. */
+    /** Creates a journal whose first {@link #snapshot} begins the generation after the given one. */
     @SuppressWarnings("NullAway.Init") // The first snapshot opens the file.
     public CatalogJournal(Disk disk, long generation, long step) throws IOException {
         this.disk = disk;
@@ -74,25 +78,26 @@ public final class CatalogJournal {
     }
 
     /**
-     * Opens a journal, or begins one. Nothing can be recorded before the first {@link #snapshot}.
+     * Opens or creates a journal. Nothing can be recorded before the first {@link #snapshot}.
      *
-     * @param step the least free space that it keeps, and by how much it grows, in bytes
+     * @param step the minimum free space in the file, and the amount by which the file grows, in bytes
      */
     public static CatalogJournal open(Disk disk, CatalogRecovery.Found found, long step) throws IOException {
         if (found.isNew() || found.isAdopted()) {
             Watermark.NOTHING.create(disk);
-            // Of an old format, what was found is taken on: the first snapshot begins a generation of it.
+            // A directory in the old format gets a manifest for its current generation. The first snapshot begins the
+            // next one.
             new Manifest(found.generation(), found.generation(), 0).create(disk);
         }
         return new CatalogJournal(disk, found.generation(), step);
     }
 
-    /** The generation in a file's name; 0 when it is not one of the catalog's. */
+    /** The generation in a file name; 0 if it is not a snapshot or a journal. */
     public static long number(String name) {
         return Math.max(snapshotNumber(name), Segment.number(name, JOURNAL));
     }
 
-    /** The generation in a snapshot's name; 0 when it is not a snapshot. */
+    /** The generation in a snapshot's file name; 0 if it is not a snapshot. */
     static long snapshotNumber(String name) {
         return Math.max(0, Segment.number(name, SNAPSHOT));
     }
@@ -105,25 +110,27 @@ public final class CatalogJournal {
         return String.format("%016d%s", generation, JOURNAL);
     }
 
-    /** By how many bytes it grows. */
+    /** The number of bytes by which the file grows. */
     public long step() {
         return step;
     }
 
-    /** Notes whose it is from now on; before anything is recorded. */
+    /** Records which node incarnation owns the directory. Must be called before any change is recorded. */
     public void belongTo(Incarnation incarnation) throws IOException {
         IncarnationFile.create(disk, incarnation);
     }
 
     /**
-     * Writes the changes of a decision, which come back together or not at all. {@link #flush} makes them durable. The file is
-     * made longer for them if it has to be.
+     * Writes the changes of one decision, which recovery restores atomically. {@link #flush} makes them durable. The
+     * file grows if necessary.
      *
-     * @param always they only take away: the room for that was kept when there came what they take
-     * @return false: there is no room; nothing has changed
+     * @param always true if the changes only delete; the space for them was reserved when the deleted objects were
+     *     added
+     * @return false if the disk is full, in which case no change was written
      */
     public synchronized boolean append(List<Change> changes, boolean always) throws IOException {
-        // More than the record that told of it the last time; and nobody has been promised room for it.
+        // Record the flushed offset if more than the last such record has been flushed. No space is reserved for this
+        // record, so skip it when space is short.
         if (flushedEnd > toldFlushed + FLUSHED_SIZE && !isShort()) {
             writeFlushed();
         }
@@ -139,7 +146,9 @@ public final class CatalogJournal {
         return true;
     }
 
-    /** Whether additions of so many bytes find room, and so does what will take them away again. */
+    /**
+     * Whether there is space for additions of this size, and for deleting them later. Extends the file if necessary.
+     */
     synchronized boolean hasRoom(long bytes) throws IOException {
         try {
             if (left() < 2 * bytes) {
@@ -151,13 +160,13 @@ public final class CatalogJournal {
         }
     }
 
-    /** Takes back the last decision, which could not be applied. */
+    /** Retracts the last decision, because it could not be applied. */
     synchronized void retract() throws IOException {
         write(Records.payload(Records.RETRACTED));
         allocated = Math.max(allocated, end);
     }
 
-    /** The records of a decision: as many as it takes, all but the last one of type {@link Records#DECIDING}. */
+    /** Encodes a decision as one or more records. All but the last have the type {@link Records#DECIDING}. */
     private ByteBuffer decision(List<Change> changes, long offset) {
         List<byte[]> payloads = new ArrayList<>();
         ByteBuf part = Unpooled.buffer();
@@ -173,30 +182,33 @@ public final class CatalogJournal {
         return Records.encode(payloads, generation, offset);
     }
 
-    /** Whether the room will not do for long. */
+    /** Whether the file has so little free space that it should be extended. */
     public synchronized boolean isShort() {
         return left() < step;
     }
 
-    /** Makes the file longer for what may come next. */
+    /** Extends the file ahead of need. */
     public void extend() throws IOException {
         extend(step / 2);
     }
 
-    /** Room in the file for additions and their deletion, beside what it takes to delete everything there is. */
+    /**
+     * The file's free space for additions and their deletion, excluding the reserve for deleting everything that
+     * exists.
+     */
     private long left() {
         return allocated - end - toDeleteAll(end);
     }
 
-    /** No deletion takes more than what it deletes. */
+    /** The reserve for deleting everything. A deletion's record is never larger than the records of what it deletes. */
     private long toDeleteAll(long end) {
         return step + snapshotBytes + end;
     }
 
     /**
-     * Makes the file longer so that additions of so many bytes find room, and so does what will take them away again. Any thread.
+     * Extends the file, so that it has space for additions of this size and for deleting them later. Thread-safe.
      *
-     * @throws IOException when the disk does not give it; nothing has changed then
+     * @throws IOException if the disk cannot allocate the space, in which case the journal is unchanged
      */
     public synchronized void extend(long bytes) throws IOException {
         long wanted = end + toDeleteAll(end) + 2 * bytes + step;
@@ -218,7 +230,7 @@ public final class CatalogJournal {
         end = to;
     }
 
-    /** Makes what was written durable, and notes it. Any thread. */
+    /** Makes the written records durable, and advances the watermark. Thread-safe. */
     public void flush() throws IOException {
         synchronized (flushing) {
             long upTo = end;
@@ -228,14 +240,17 @@ public final class CatalogJournal {
         }
     }
 
-    /** Whether something was written since it was flushed. Any thread. */
+    /** Whether anything was written since the last flush. Thread-safe. */
     public boolean isUnflushed() {
         return end > flushedEnd;
     }
 
-    /** Flushes, and notes that among the records, so that the next start can tell damage from an end that was cut short. */
+    /**
+     * Flushes, and appends a record of the flushed offset, so that the next start can distinguish damage from a torn
+     * write.
+     */
     public synchronized void noteFlushed() throws IOException {
-        flush(); // The note may reach the disk before what it vouches for.
+        flush(); // Flush first, or the record could reach the disk before the data that it declares flushed.
         writeFlushed();
         flush();
     }
@@ -245,16 +260,16 @@ public final class CatalogJournal {
         write(Records.payload(Records.FLUSHED, generation, toldFlushed));
     }
 
-    /** Whether a snapshot would be shorter by much. */
+    /** Whether the journal is long enough to be replaced by a snapshot. */
     synchronized boolean isLong() {
         return end > LONG_BYTES && end > 2 * snapshotBytes;
     }
 
     /**
-     * Begins a new generation with the whole catalog.
+     * Begins a new generation with a snapshot of the whole catalog.
      *
-     * @param deletedQueues ids of queues that are deleted, and whose messages are not yet
-     * @throws NotWrittenException when the disk has no room: this generation goes on
+     * @param deletedQueues the ids of deleted queues whose messages are still in the message log
+     * @throws NotWrittenException if the disk is full, in which case the current generation continues
      */
     public synchronized void snapshot(List<Change> catalog, Set<Long> deletedQueues) throws IOException {
         long next = generation + 1;
@@ -272,7 +287,7 @@ public final class CatalogJournal {
             disk.delete(journalName(next));
             throw e;
         }
-        new Manifest(next, next, size).write(manifest); // It makes its generation the one that counts.
+        new Manifest(next, next, size).write(manifest); // This write makes the new generation the current one.
         synchronized (flushing) {
             if (journal != null) {
                 journal.close();

@@ -22,9 +22,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what the catalog's files hold; changes nothing. */
+/** Reads the catalog's files without changing them. */
 public final class CatalogRecovery {
-    /** What is gone with a file of which nobody can tell what it held. */
+    /** Describes the loss when a whole file is missing, so that its contents are unknown. */
     public static final String WITH_ALL =
             "; the queues, exchanges, bindings, users, permissions and policies recorded there are lost";
 
@@ -34,16 +34,18 @@ public final class CatalogRecovery {
     private final List<Recorded> changes = new ArrayList<>();
     private final Set<Long> queues = new HashSet<>();
 
-    /** Parts of a decision whose last one has not come yet. */
+    /** The changes of a decision whose last record has not been read yet. */
     private final List<Recorded> undecided = new ArrayList<>();
 
-    /** Where the changes of the record before begin, if it was a decision; -1: it was none, or is lost. */
+    /**
+     * The index of the previous record's first change, if that record ended a decision; -1 if it did not, or is lost.
+     */
     private int lastDecision = -1;
 
-    /** The last life of each node. */
+    /** The latest incarnation of each node. */
     private final Map<NodeId, Incarnation> started = new HashMap<>();
 
-    /** Whether it is the catalog of a cluster. */
+    /** Whether the catalog belongs to a cluster. */
     private boolean isShared;
 
     private long appliedIndex;
@@ -52,15 +54,15 @@ public final class CatalogRecovery {
     public record Recorded(Change change, String file, long offset) {}
 
     /**
-     * What was found.
+     * The result of the recovery.
      *
-     * @param generation 0: nothing was recorded yet
-     * @param isNew whether there is nothing of a catalog
-     * @param isAdopted whether it is of format version 1, which had no manifest
-     * @param queues ids of all queues that it has ever heard of, as far as messages of them may be left
-     * @param incarnation the node's last incarnation; null: nobody knows of one
-     * @param isShared whether the catalog is that of a cluster
-     * @param appliedIndex up to where it has applied the cluster's log; 0: there is none
+     * @param generation 0 if nothing was recorded yet
+     * @param isNew whether no catalog exists yet
+     * @param isAdopted whether the files have format version 1, which had no manifest
+     * @param queues the ids of all recorded queues, including deleted ones that may still have messages
+     * @param incarnation the node's last incarnation; null if it is unknown
+     * @param isShared whether the catalog belongs to a cluster
+     * @param appliedIndex the last applied index of the Raft log; 0 if there is none
      */
     public record Found(
             long generation,
@@ -85,7 +87,7 @@ public final class CatalogRecovery {
     /**
      * Reads the files.
      *
-     * @param damage told of what is wrong with them
+     * @param damage receives each problem that is found
      */
     public static Found read(Disk disk, DamageHandler damage) throws IOException {
         return new CatalogRecovery(disk, damage).read();
@@ -135,7 +137,9 @@ public final class CatalogRecovery {
         return new Found(generation, false, isAdopted, changes, queues, incarnation(), isShared, appliedIndex);
     }
 
-    /** As it is noted; as the catalog tells it, when the note is lost and there was no other node. */
+    /**
+     * The incarnation in the node file. If that file is lost and the catalog knows only one node, returns that node's.
+     */
     private @Nullable Incarnation incarnation() throws IOException {
         Incarnation its = null;
         if (names.contains(IncarnationFile.NAME)) {
@@ -148,7 +152,7 @@ public final class CatalogRecovery {
         }
         Incarnation recorded = started.get(its.node());
         boolean isKnown = recorded == null
-                ? started.isEmpty() || isShared // One that has joined a moment ago.
+                ? started.isEmpty() || isShared // The node may have only just joined.
                 : its.equals(recorded) || recorded.endedBefore(its);
         if (!isKnown) {
             damage.found(
@@ -164,8 +168,8 @@ public final class CatalogRecovery {
     /**
      * Reads a file's records.
      *
-     * @param end it has records up to there at least
-     * @param isWhole whether it has nothing behind them
+     * @param end the offset up to which the file must have valid records
+     * @param isWhole whether the file ends with its last record, as a snapshot does
      */
     private void read(String name, long generation, long end, boolean isWhole) throws IOException {
         if (!names.contains(name)) {
@@ -204,7 +208,7 @@ public final class CatalogRecovery {
         }
     }
 
-    /** Which of them, nobody can tell. */
+    /** Describes the loss of a range. Which objects it held is unknown. */
     private static String lost(long from, long to) {
         return from >= to
                 ? ""
@@ -212,7 +216,7 @@ public final class CatalogRecovery {
                         + to + " are lost";
     }
 
-    /** A part of a decision, which counts with its last part. */
+    /** Reads one record of a decision. The changes take effect only with the decision's last record. */
     private void decision(String name, SegmentScan scan) throws IOException {
         List<Change> part = Records.changes(scan.buffer(), scan.payloadAt(), scan.length());
         if (part == null) {

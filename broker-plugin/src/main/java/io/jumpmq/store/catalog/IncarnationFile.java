@@ -6,13 +6,13 @@ import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.DualSlotFile;
 import java.io.IOException;
 
-/** Whose a data directory is: the node, and the last incarnation of it that has begun. Written before anything of that is. */
+/** The file that names a data directory's node and its latest incarnation. A start writes it before any other data. */
 public final class IncarnationFile {
     public static final String NAME = "node";
 
     private IncarnationFile() {}
 
-    /** Makes a file of it, in place of any that is there. */
+    /** Creates or replaces the file. */
     public static void create(Disk disk, Incarnation incarnation) throws IOException {
         DualSlotFile.create(
                 disk,
@@ -23,9 +23,9 @@ public final class IncarnationFile {
     }
 
     /**
-     * Reads it.
+     * Reads the file.
      *
-     * @throws DamagedException when it is not as it was written
+     * @throws DamagedException if it is corrupt
      */
     public static Incarnation read(Disk disk) throws IOException {
         long[] numbers = DualSlotFile.read(disk, NAME);

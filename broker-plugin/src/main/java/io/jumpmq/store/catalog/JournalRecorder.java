@@ -18,11 +18,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the catalog in its journal. Flushing is seen to by the store's threads: the journal before messages of its queues. */
+/**
+ * Records catalog changes in the journal. The store's threads do the flushing, and flush the journal before the
+ * messages of the queues that it declares.
+ */
 public final class JournalRecorder implements CatalogRecorder {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
-    /** A snapshot for which there was no room is tried again after so long. */
+    /** The delay before a snapshot that failed on a full disk is retried. */
     private static final long SNAPSHOT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final CatalogJournal journal;
@@ -36,11 +39,11 @@ public final class JournalRecorder implements CatalogRecorder {
     private long snapshotFailedNanos;
 
     /**
-     * Records nothing before {@link #begin}.
+     * Creates a recorder, which records nothing before {@link #begin}.
      *
-     * @param queues ids of all queues that have messages, or may still get some
-     * @param whenFlushed has something run when all that was written so far is flushed
-     * @param logRoom whether the log that nodes agree on has room for entries of so many bytes
+     * @param queues supplies the ids of all queues that have messages, or may still get some
+     * @param whenFlushed runs an action once everything written so far is flushed
+     * @param logRoom tests whether the Raft log has space for entries of the given size
      */
     public JournalRecorder(
             CatalogJournal journal,
@@ -58,10 +61,10 @@ public final class JournalRecorder implements CatalogRecorder {
     }
 
     /**
-     * Begins a generation with the whole catalog.
+     * Begins a generation with a snapshot of the whole catalog.
      *
-     * @param catalog the changes that lead to it
-     * @throws NotWrittenException when the disk has no room
+     * @param catalog the changes that rebuild the catalog
+     * @throws NotWrittenException if the disk is full
      */
     public void begin(List<Change> catalog) throws IOException {
         journal.snapshot(catalog, beyond(catalog));
@@ -83,7 +86,10 @@ public final class JournalRecorder implements CatalogRecorder {
         }
     }
 
-    /** With its notes, or without if there is no room for them; empty: there is none. */
+    /**
+     * Writes a decision, without its ring history entries if they do not fit. Returns the written changes, or an empty
+     * list if the disk is full.
+     */
     private List<Change> write(CatalogLog.Decision decision) throws IOException {
         if (journal.append(decision.noted(), false)) {
             return decision.noted();
@@ -136,7 +142,7 @@ public final class JournalRecorder implements CatalogRecorder {
         }
     }
 
-    /** Begins a generation, if there is room for it. */
+    /** Begins a new generation, unless the disk is full. */
     public void snapshot(Supplier<List<Change>> catalog) {
         try {
             begin(catalog.get());
@@ -154,7 +160,7 @@ public final class JournalRecorder implements CatalogRecorder {
         return snapshotFailed && nanoTime.getAsLong() - snapshotFailedNanos < SNAPSHOT_RETRY_NANOS;
     }
 
-    /** Queues with messages that this catalog does not have: they are deleted, and their messages will be. */
+    /** The queues that have messages but are not in this catalog. They were deleted, and their messages will follow. */
     private Set<Long> beyond(List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(queues.get());
         beyond.removeAll(SiteIds.in(catalog));

@@ -15,30 +15,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog's order on a node of its own: that in which it is asked. Who waits for a decision is answered when it is flushed, for
- * which the store's threads see.
+ * The catalog log of a single node, which decides commands in the order of their arrival. A durable decision is
+ * answered once the store's threads have flushed it.
  */
 public final class LocalCatalogLog implements CatalogLog {
-    /** Whoever has waited longer for the disk is told so, after twice as long at the latest. */
+    /** A caller that waits for a flush gets a timeout after at least this long, and at most twice as long. */
     private static final long PATIENCE_MILLIS = 15_000;
 
     private final CatalogRecorder recorder;
 
-    /** Who waits for a flush. */
+    /** The answers that wait for a flush. */
     private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
 
     private @Nullable Machine machine;
     private volatile @Nullable Throwable failure;
 
-    /** Whether somebody will see how long the others have waited. */
+    /** Whether a timeout check is scheduled. */
     private boolean watching;
 
-    /** Told by identity. */
+    /** An answer that waits for a flush. Compared by identity. */
     private static final class Waiting {
         private final List<Outcome> outcomes;
         private final Consumer<List<Outcome>> answer;
 
-        /** Whether it waited already when that was looked at last. On the catalog's loop. */
+        /** Whether it was already waiting at the previous timeout check. Used only on the catalog's loop. */
         private boolean isLate;
 
         Waiting(List<Outcome> outcomes, Consumer<List<Outcome>> answer) {
@@ -65,7 +65,7 @@ public final class LocalCatalogLog implements CatalogLog {
         carryOut(List.of(batch), outcomes -> answer.accept(outcomes.get(0)));
     }
 
-    /** One flush for all of them. */
+    /** Decides each command separately, and flushes all of them together. */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         carryOut(batch.each(), answer);
@@ -122,14 +122,14 @@ public final class LocalCatalogLog implements CatalogLog {
         recorder.whenFlushed(() -> tell(one, one.outcomes));
         Throwable failed = failure;
         if (failed != null) {
-            tellAll(one, failed(failed)); // Nobody flushes any more.
+            tellAll(one, failed(failed)); // A failed store never flushes again.
         } else if (!watching) {
             watching = true;
             machine().schedule(this::watch, PATIENCE_MILLIS);
         }
     }
 
-    /** Answers those that have waited for so long, or up to twice as long. */
+    /** Times out the answers that were already waiting at the previous check. */
     private void watch() {
         for (Waiting one : waiting) {
             if (one.isLate) {
@@ -157,7 +157,7 @@ public final class LocalCatalogLog implements CatalogLog {
         }
     }
 
-    /** The disk has failed, and nobody knows what is flushed: tells all that wait. Any thread. */
+    /** Fails all waiting answers after a disk failure, when it is unknown what was flushed. Thread-safe. */
     public void fail(Throwable cause) {
         failure = cause;
         waiting.forEach(one -> tellAll(one, failed(cause)));

@@ -4,7 +4,10 @@ import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.disk.MarkFile;
 import java.io.IOException;
 
-/** A file that says that a repair may have removed messages or deletions, until the node has reported that to its cluster. */
+/**
+ * A marker file that says that a repair may have removed messages or deletions. It stays until the node has reported
+ * the loss to its cluster.
+ */
 public final class LostDataMark extends MarkFile {
     public static final String NAME = "repaired";
 
@@ -13,7 +16,7 @@ public final class LostDataMark extends MarkFile {
         super(disk, NAME);
     }
 
-    /** Sets it durably. */
+    /** Sets the mark durably. */
     public static void set(Disk disk) throws IOException {
         disk.replace(NAME, content("This directory was repaired."));
     }

@@ -10,7 +10,10 @@ import java.nio.file.attribute.FileAttribute;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Directories that survive a power loss. A name is an entry of the directory above it, and is durable only once that is flushed. */
+/**
+ * Creates directories and file names that survive a power loss. A name is an entry in its parent directory, and is
+ * durable only once that directory is flushed.
+ */
 final class Directories {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
@@ -28,9 +31,9 @@ final class Directories {
             flushEntry(made);
         }
         try {
-            flushEntry(existing); // An operator, or a start that was killed, may have made it a moment ago.
+            flushEntry(existing); // An operator, or a start that was killed, may have created it without a flush.
         } catch (IOException e) {
-            // What lies above is not the store's: it may be unreadable, or on a read-only file system.
+            // The parent does not belong to the store: it may be unreadable, or on a read-only file system.
             LOG.debug("Cannot flush the directory above {}: {}", existing, e.toString());
         }
         return directory;

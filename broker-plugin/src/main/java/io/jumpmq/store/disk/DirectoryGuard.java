@@ -2,20 +2,21 @@ package io.jumpmq.store.disk;
 
 import java.io.IOException;
 
-/** The hold that a store has on its directory, so that no second server uses it; and whether the directory is still there. */
+/** A store's lock on its directory. It keeps a second server out, and checks that the directory still exists. */
 @FunctionalInterface
 public interface DirectoryGuard extends AutoCloseable {
     /**
-     * Returns if the directory is still the one that is held. Quick: asked whenever something is to be confirmed.
+     * Checks that the directory is still the locked one. This must be fast, because it runs before each batch of
+     * confirms.
      *
-     * @throws IOException when it is gone or another one
+     * @throws IOException if the directory was deleted or replaced
      */
     default void check() throws IOException {}
 
     /**
-     * Returns if all files of the store are still there, too.
+     * Also checks that all of the store's files still exist.
      *
-     * @throws IOException when one is gone or another one
+     * @throws IOException if one was deleted or replaced
      */
     default void checkFiles() throws IOException {}
 

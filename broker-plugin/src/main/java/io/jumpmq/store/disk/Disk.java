@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A directory of files: a real one, or a test's that loses what was not flushed. An open file outlives its deletion,
- * but may be closed when another file replaces it.
+ * A directory of files: either a real one, or a simulated one that loses unflushed data. An open file outlives its
+ * deletion, but may be closed when another file replaces it.
  */
 public interface Disk {
     /** Suffix of a damaged file that is kept beside its replacement. */
@@ -15,18 +15,17 @@ public interface Disk {
     /** How many zeros are written with one call. */
     int ZERO_BYTES = 256 << 10;
 
-    /** The names of the files there are. */
+    /** The names of the existing files. */
     List<String> list() throws IOException;
 
     /**
-     * Makes a file of zeros, with its space really taken, and makes it durable under its name with {@code head} in it: there
-     * is the whole of it or nothing.
+     * Atomically and durably creates a fully allocated file that contains {@code head} followed by zeros.
      *
-     * @throws FlushFailedException when the directory cannot be flushed; so do {@link #recycle} and {@link #replace}
+     * @throws FlushFailedException if the directory cannot be flushed; so do {@link #recycle} and {@link #replace}
      */
     File create(String name, long size, ByteBuffer head) throws IOException;
 
-    /** Opens a file that is there. */
+    /** Opens an existing file. */
     File open(String name) throws IOException;
 
     /** The whole content of a file. */
@@ -38,7 +37,7 @@ public interface Disk {
         }
     }
 
-    /** Deletes a file if it is there. */
+    /** Deletes a file if it exists. */
     void delete(String name) throws IOException;
 
     /** Deletes a file, and may reuse its blocks for the file that is {@linkplain #create created} next under another name. */
@@ -46,13 +45,13 @@ public interface Disk {
         delete(name);
     }
 
-    /** Replaces a small file at once: after a crash there is the old or the new one. */
+    /** Replaces a small file atomically: a crash leaves either the old or the new content. */
     void replace(String name, ByteBuffer content) throws IOException;
 
-    /** Bytes that may still be written. */
+    /** The free space on the disk. */
     long usableBytes() throws IOException;
 
-    /** One file. Reading and flushing may be done by any thread, the rest by one at a time. */
+    /** An open file. Any thread may read or flush it; the other methods must be called by one thread at a time. */
     interface File extends AutoCloseable {
         String name();
 

@@ -33,12 +33,14 @@ public final class DiskStalls {
 
     private final Set<Operation> running = ConcurrentHashMap.newKeySet();
 
-    /** The same disk, with its operations watched. */
+    /** Wraps a disk so that its operations are watched. */
     public Disk watch(Disk disk) {
         return new Watched(disk);
     }
 
-    /** Ages the running operations, and returns what is wrong; empty if none is overdue. For one thread. */
+    /**
+     * Ages the running operations, and describes an overdue one; empty if there is none. Only one thread may call this.
+     */
     public String check(long elapsedMillis) {
         boolean isStalled = false;
         for (Operation operation : running) {

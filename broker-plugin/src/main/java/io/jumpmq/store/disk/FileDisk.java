@@ -16,11 +16,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** A directory of the file system. What goes wrong is told with the file's name. */
+/** A directory in the file system. Every error names the affected file. */
 public final class FileDisk implements Disk {
     private static final String UNFINISHED = ".tmp";
 
-    /** A disk does one thing after the other: a confirm waits behind so much of a new file, and not behind all of it. */
+    /**
+     * A new file is flushed in steps of this size, so that a confirm's flush waits behind one step and not the whole
+     * file.
+     */
     private static final int ZEROS_PER_FLUSH = 4 * ZERO_BYTES;
 
     /** On Windows, another program such as a virus scanner may hold a file for a moment: 5 s at most. */
@@ -33,7 +36,7 @@ public final class FileDisk implements Disk {
     /** Guarded by itself. */
     private final Set<ChannelFile> openFiles = new HashSet<>();
 
-    /** Whether the directory may have to be made before the first file. */
+    /** Whether the directory may still have to be created before its first file. */
     private boolean isMissing;
 
     private FileDisk(Path directory, boolean isMissing) {
@@ -41,13 +44,13 @@ public final class FileDisk implements Disk {
         this.isMissing = isMissing;
     }
 
-    /** The directory is made if it is not there. */
+    /** Creates the directory if it does not exist. */
     public FileDisk(Path directory) throws IOException {
         this(directory, true);
         make();
     }
 
-    /** The directory is made with its first file. */
+    /** Returns a disk whose directory is created with its first file. */
     public static FileDisk madeWhenNeeded(Path directory) {
         return new FileDisk(directory, !Files.isDirectory(directory));
     }
@@ -79,8 +82,7 @@ public final class FileDisk implements Disk {
     @Override
     public File create(String name, long size, ByteBuffer head) throws IOException {
         put(name, size, channel -> {
-            // Blocks that are really there, so that flushing what is written to them changes no more than their
-            // contents.
+            // Writing zeros allocates the blocks, so that later flushes need not update the file's metadata.
             ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZERO_BYTES, size));
             for (long at = 0; at < size; at += zeros.limit()) {
                 zeros.clear().limit((int) Math.min(zeros.capacity(), size - at));
@@ -144,12 +146,14 @@ public final class FileDisk implements Disk {
         put(name, content.remaining(), channel -> writeFully(channel, content, 0));
     }
 
-    /** Writes what a file is to hold. */
+    /** Writes the content of a new file. */
     private interface Filling {
         void fill(FileChannel channel) throws IOException;
     }
 
-    /** Writes and flushes it under another name first: there is the whole of it, or what was there before. */
+    /**
+     * Creates or replaces a file atomically, by writing and flushing it under a temporary name and then renaming it.
+     */
     private void put(String name, long size, Filling filling) throws IOException {
         if (isMissing) {
             make();
@@ -162,7 +166,7 @@ public final class FileDisk implements Disk {
         } catch (IOException e) {
             NotWrittenException told = new NotWrittenException(FileFailure.text(file, "written", e), e);
             try {
-                Files.deleteIfExists(unfinished); // It may have taken the room that others need.
+                Files.deleteIfExists(unfinished); // Frees the space that other files may need.
             } catch (IOException again) {
                 told.addSuppressed(again);
             }
@@ -170,7 +174,7 @@ public final class FileDisk implements Disk {
         }
         try {
             if (Files.isDirectory(file)) {
-                Files.move(file, free(name + DAMAGED_SUFFIX)); // It is none of the store's, and in its way.
+                Files.move(file, free(name + DAMAGED_SUFFIX)); // A foreign directory blocks the name.
             }
             if (!Directories.isPosix(file)) {
                 for (ChannelFile replaced : handles(file)) {
@@ -211,7 +215,7 @@ public final class FileDisk implements Disk {
         }
     }
 
-    /** This name, or one like it that nothing has. */
+    /** Returns this name, or a variant of it that is not in use. */
     private Path free(String name) {
         Path free = directory.resolve(name);
         for (int copy = 2; Files.exists(free); copy++) {

@@ -8,11 +8,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
-/** Says of which file it is that the operating system complains, and what was to be done with it. */
+/** Adds the file and the attempted operation to an error of the operating system. */
 public final class FileFailure {
     private FileFailure() {}
 
-    /** Such as "/data/lock cannot be opened: permission denied for user 'nobody'". A failed flush names its file already. */
+    /**
+     * Returns an error such as "/data/lock cannot be opened: permission denied for user 'nobody'". A failed flush
+     * already names its file.
+     */
     public static IOException of(Path file, String deed, IOException cause) {
         return cause instanceof FlushFailedException ? cause : new IOException(text(file, deed, cause), cause);
     }
@@ -21,7 +24,7 @@ public final class FileFailure {
         return file + " cannot be " + deed + ": " + reason(cause);
     }
 
-    /** The JDK's own texts are often the file's name alone. */
+    /** Describes the cause, because the JDK's own message is often only the file name. */
     private static String reason(IOException cause) {
         if (cause instanceof AccessDeniedException) {
             return "permission denied for user '" + System.getProperty("user.name") + "'";

@@ -7,9 +7,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which file it is that has a name: its device and inode. As long as the file is open, no other one has the same.
+ * A file's identity: its device and inode. No other file has the same identity while this one is open.
  *
- * @param key null where the operating system has no such thing; then only its being there counts
+ * @param key null if the operating system provides none; then only the file's existence is checked
  */
 public record FileKey(@Nullable Object key) {
     public static FileKey of(Path file) throws IOException {
@@ -17,9 +17,9 @@ public record FileKey(@Nullable Object key) {
     }
 
     /**
-     * Returns if the file of that name is still this one.
+     * Checks that the path still refers to this file.
      *
-     * @throws IOException when it is not: what is written to it would be lost with the process
+     * @throws IOException if it does not, because data written to the file would be lost when the process ends
      */
     public void require(Path file) throws IOException {
         FileKey found;

@@ -22,7 +22,7 @@ public class MarkFile {
         return US_ASCII.encode(reason + " Do not delete this file.\n");
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     public final boolean isSet() {
         return isSet;
     }

@@ -4,7 +4,7 @@ import io.jumpmq.metrics.DiskCounters;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Counts what is read from, written to and flushed of the files of another disk. Making files is not counted. */
+/** Counts the reads, writes and flushes on the files of another disk. File creation is not counted. */
 public final class MeasuredDisk extends ForwardingDisk {
     private final DiskCounters counters;
 

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a store has failed, which it does once and for good. Any thread. */
+/** Records that a store has failed, which is permanent. Thread-safe. */
 public final class StoreFailure {
     private final AtomicReference<@Nullable Throwable> cause = new AtomicReference<>();
     private final Consumer<Throwable> onFailure;
@@ -18,7 +18,7 @@ public final class StoreFailure {
         return cause.get() != null;
     }
 
-    /** Throws if it has failed. */
+    /** Throws if the store has failed. */
     public void check() throws IOException {
         Throwable failed = cause.get();
         if (failed != null) {
@@ -26,7 +26,7 @@ public final class StoreFailure {
         }
     }
 
-    /** It has failed; what comes after the first is not told. */
+    /** Marks the store as failed. Only the first failure is reported. */
     public void fail(Throwable what) {
         if (cause.compareAndSet(null, what)) {
             onFailure.accept(what);

@@ -11,11 +11,16 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Keeps a second server off a directory, as long as the process lives. */
+/**
+ * A file lock that keeps a second server out of a directory. The operating system releases it when the process ends.
+ */
 public final class StoreLock implements Closeable {
     private static final String NAME = "lock";
 
-    /** The directories that this process holds: to open and close the file of one again would give the lock back. */
+    /**
+     * The directories that this process has locked. Opening and closing a lock file a second time would release its
+     * lock.
+     */
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
     private final Path directory;
@@ -31,8 +36,8 @@ public final class StoreLock implements Closeable {
     /**
      * Takes the lock.
      *
-     * @param orElse what to do if that cannot be had, in words
-     * @throws IOException when somebody has it, or the directory cannot be used
+     * @param orElse the advice that an error message ends with
+     * @throws IOException if another server holds the lock, or the directory cannot be used
      */
     public static StoreLock take(Path directory, String orElse) throws IOException {
         try {
@@ -55,7 +60,10 @@ public final class StoreLock implements Closeable {
         }
     }
 
-    /** A new one is not everybody's to read: messages and the hashes of passwords lie in it. */
+    /**
+     * Creates the directory if necessary. A new one is not world-readable, because it holds messages and password
+     * hashes.
+     */
     private static Path made(Path directory) throws IOException {
         FileAttribute<?>[] others = Directories.isPosix(directory)
                 ? new FileAttribute<?>[] {
@@ -80,9 +88,9 @@ public final class StoreLock implements Closeable {
     }
 
     /**
-     * Returns if the directory still has this lock, so that nobody else can use it.
+     * Checks that the lock file is still in the directory, so that no other server can use the directory.
      *
-     * @throws IOException when it has not
+     * @throws IOException if the file was deleted or replaced
      */
     public void check() throws IOException {
         key.require(directory.resolve(NAME));

@@ -4,24 +4,24 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Told of what is not as it was written, and why a start cannot go on. A start throws at the first; who inspects a store
- * goes on to see the rest.
+ * Receives the damage that prevents a start. A start throws at the first report, while an inspection collects all of
+ * them.
  */
 @FunctionalInterface
 public interface DamageHandler {
-    /** A start goes no further. */
+    /** The handler for a start, which throws at the first report. */
     DamageHandler REFUSED = (file, offset, what) -> {
         throw new DamagedException(file, offset, what);
     };
 
     /**
-     * Something is wrong.
+     * Reports damage.
      *
-     * @param file its name, within the data directory
+     * @param file the file's name, relative to the data directory
      */
     void found(String file, long offset, String what) throws DamagedException;
 
-    /** The same for files of one directory. */
+    /** Returns a handler that prefixes file names with this directory. */
     default DamageHandler in(String directory) {
         return (file, offset, what) -> found(directory + "/" + file, offset, what);
     }
@@ -31,7 +31,7 @@ public interface DamageHandler {
         T run() throws IOException;
     }
 
-    /** The result of a read; null when it found damage, which is reported here. */
+    /** Returns the result of a read, or reports the damage that it found and returns null. */
     default <T> @Nullable T attempt(Read<T> read) throws IOException {
         try {
             return read.run();

@@ -2,7 +2,7 @@ package io.jumpmq.store.format;
 
 import java.io.IOException;
 
-/** A file that was written and flushed is not as it was. Says where, and what can be done. */
+/** A flushed file is corrupt or missing. The message gives the location and the remedy. */
 public final class DamagedException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -19,17 +19,17 @@ public final class DamagedException extends IOException {
         this.what = what;
     }
 
-    /** The file's name, within the data directory. */
+    /** The file's name, relative to the data directory. */
     public String file() {
         return file;
     }
 
-    /** Where in the file. */
+    /** The offset of the damage in the file. */
     public long offset() {
         return offset;
     }
 
-    /** What is wrong there. */
+    /** A description of the damage. */
     public String what() {
         return what;
     }

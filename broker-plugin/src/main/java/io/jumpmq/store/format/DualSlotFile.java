@@ -7,9 +7,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small file with two notes of three numbers, each in a sector of its own. A new note takes the place of the older one, so
- * that one of them is whole at any time, and writing takes no room. Notes only grow, number by number: the greater one counts. Any thread,
- * one at a time.
+ * A small file with two slots of three numbers, each slot in its own sector. A write overwrites the older slot, so one
+ * slot is always valid and a write needs no free disk space. The values only grow, compared number by number, so the
+ * greater slot is the current one. Calls may come from any thread, one at a time.
  */
 public final class DualSlotFile {
     private static final long MAGIC = 0x4a554d504d51_4e32L; // "JUMPMQN2"
@@ -27,12 +27,12 @@ public final class DualSlotFile {
         this.next = next;
     }
 
-    /** Writes the file anew, with the same note twice. */
+    /** Creates or replaces the file, with the same numbers in both slots. */
     public static void create(Disk disk, String name, long... numbers) throws IOException {
         disk.replace(name, content(numbers));
     }
 
-    /** A whole file with the same note twice. */
+    /** The content of a file with the same numbers in both slots. */
     public static ByteBuffer content(long... numbers) {
         ByteBuffer out = ByteBuffer.allocate(SIZE);
         put(out.slice(0, NOTE), numbers);
@@ -46,9 +46,9 @@ public final class DualSlotFile {
     }
 
     /**
-     * The note that counts.
+     * Reads the current slot.
      *
-     * @throws DamagedException when neither is whole, or there is no file
+     * @throws DamagedException if both slots are corrupt, or the file is missing
      */
     public static long[] read(Disk disk, String name) throws IOException {
         if (!disk.list().contains(name)) {
@@ -65,7 +65,7 @@ public final class DualSlotFile {
         }
     }
 
-    /** Whether a note counts and not the other one; null for one that is not whole. */
+    /** Whether the first slot supersedes the second. Null stands for a corrupt slot. */
     private static boolean isLater(long @Nullable [] note, long @Nullable [] other) {
         return note != null && (other == null || Arrays.compare(note, other) > 0);
     }
@@ -82,7 +82,7 @@ public final class DualSlotFile {
         return magic == MAGIC && Records.checksum(in) == in.getInt() ? numbers : null;
     }
 
-    /** Writes a note; {@link #flush} makes it durable. */
+    /** Overwrites the older slot. {@link #flush} makes the write durable. */
     public synchronized void write(long... numbers) throws IOException {
         file.write(put(note.clear(), numbers).flip(), next);
         next = next == 0 ? SECTOR : 0;

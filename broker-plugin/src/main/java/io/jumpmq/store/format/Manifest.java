@@ -5,23 +5,24 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Which files of a directory count: what it names and is not there was removed, and what is there and not named is of no use.
+ * Lists the valid files of a directory. A listed file that is missing means data loss, and an unlisted file is
+ * obsolete.
  *
- * @param first number of the first file
- * @param last number of the last file; less than {@code first}: there is none
- * @param snapshotBytes size of the catalog's snapshot; 0 in the message log
+ * @param first the number of the first file
+ * @param last the number of the last file; less than {@code first} if there are no files
+ * @param snapshotBytes the size of the catalog's snapshot; 0 in the message log
  */
 public record Manifest(long first, long last, long snapshotBytes) {
     public static final String NAME = "manifest";
 
-    /** Of a directory in which nothing was written yet. */
+    /** The manifest of a directory without files. */
     public static final Manifest EMPTY = new Manifest(1, 0, 0);
 
     public boolean names(long number) {
         return number >= first && number <= last;
     }
 
-    /** Makes a file of it, in place of any that is there. */
+    /** Creates or replaces the manifest file. */
     public void create(Disk disk) throws IOException {
         disk.replace(NAME, content());
     }
@@ -34,7 +35,7 @@ public record Manifest(long first, long last, long snapshotBytes) {
         return DualSlotFile.open(disk, NAME);
     }
 
-    /** Makes it the one that counts, whichever of its two notes is damaged later: no older one is left to be taken for it. */
+    /** Writes and flushes both slots in turn, so that later damage to one slot cannot bring back an older manifest. */
     public void write(DualSlotFile into) throws IOException {
         for (int note = 0; note < 2; note++) {
             into.write(last, first, snapshotBytes);
@@ -57,9 +58,9 @@ public record Manifest(long first, long last, long snapshotBytes) {
     }
 
     /**
-     * Reads it.
+     * Reads the manifest file.
      *
-     * @throws DamagedException when it is not as it was written
+     * @throws DamagedException if it is corrupt
      */
     public static Manifest read(Disk disk) throws IOException {
         long[] numbers = DualSlotFile.read(disk, NAME);

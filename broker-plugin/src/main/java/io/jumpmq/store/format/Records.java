@@ -17,17 +17,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records of a segment: a length of four bytes, a CRC-32C of four, the payload, and zeros up to a multiple of eight bytes.
- * The checksum covers the segment's number and the record's offset, too: what is left of an older file, or lies at another
- * place, is not taken for a record. Numbers are big-endian.
+ * The record format of segments: a four-byte length, a four-byte CRC-32C, the payload, and zero padding to a multiple
+ * of eight bytes. The checksum also covers the segment's number and the record's offset, so leftover data from a reused
+ * file, or a record at the wrong offset, is never accepted. Numbers are big-endian.
  */
 public final class Records {
-    /** Length and checksum. */
+    /** The size of the length and the checksum. */
     public static final int ENVELOPE = 8;
 
     public static final int ALIGNMENT = 8;
 
-    /** The end of the segment before, at the start of each: {@code long number, long end}. */
+    /** The first record of a segment, which says where the previous one ends: {@code long number, long end}. */
     public static final byte START = 1;
 
     /** {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], [short bucket], exchange, key, header, body}. */
@@ -45,58 +45,60 @@ public final class Records {
     /** {@code long queue, long position, int fate}, see {@link DeliveryState}. */
     public static final byte RETURNED = 6;
 
-    /** What had been flushed when this was written: {@code long segment, long offset}. */
+    /** How far the log was flushed when this record was written: {@code long segment, long offset}. */
     public static final byte FLUSHED = 7;
 
-    /** Up to where a queue had delivered, when the broker stopped: {@code long queue, long position}. */
+    /** The last position that a queue had delivered at shutdown: {@code long queue, long position}. */
     public static final byte SEEN = 8;
 
-    /** The broker stopped in order: nothing. */
+    /** Marks a clean shutdown. It has no fields. */
     public static final byte STOPPED = 9;
 
     /** In the catalog's files: a change, as {@link ChangeCodec} writes it. */
     public static final byte CHANGE = 10;
 
     /**
-     * A message that cannot be read: {@code byte flags, long queue, long position, long segment, long offset, int body size,
-     * [short bucket], bytes}, with the place where it was found, and what was found there.
+     * A quarantined message: {@code byte flags, long queue, long position, long segment, long offset, int body size,
+     * [short bucket], bytes}. It holds the original location and the unreadable bytes.
      */
     public static final byte DAMAGED = 11;
 
-    /** In the catalog's journal: changes of a decision that goes on in the next record: {@code (int length, change)…}. */
+    /**
+     * In the catalog's journal: changes of a decision that continues in the next record, {@code (int length, change)…}.
+     */
     public static final byte DECIDING = 12;
 
-    /** The same, and all there is of the decision; or the rest of it. */
+    /** As {@link #DECIDING}, for the last or only record of a decision. */
     public static final byte DECIDED = 13;
 
-    /** The decision before this record could not be applied, and was not made. */
+    /** Cancels the preceding decision, which could not be applied. */
     public static final byte RETRACTED = 14;
 
-    /** In the consensus log, the first of each file: the node whose log it is, {@code long, long}. */
+    /** The first record of each Raft log file: the identity of its node, {@code long, long}. */
     public static final byte OWNER = 15;
 
-    /** How the node takes part: {@code bytes}, as all that follow from the engine. */
+    /** The node's role in the Raft group: {@code bytes}, in the engine's encoding, as in the following types. */
     public static final byte PARTICIPANT = 16;
 
-    /** Who founded the group: {@code bytes}. */
+    /** The founding members of the Raft group: {@code bytes}. */
     public static final byte FOUNDERS = 17;
 
-    /** The term that the node is in, and whom it voted for: {@code long term, bytes}. */
+    /** The node's current term and its vote: {@code long term, bytes}. */
     public static final byte VOTE = 18;
 
     /** A part of a snapshot: {@code long log index, long term, long part, long parts, bytes}. */
     public static final byte SNAPSHOT = 19;
 
-    /** An entry of the log: {@code long log index, long term, bytes}. */
+    /** A Raft log entry: {@code long log index, long term, bytes}. */
     public static final byte ENTRY = 20;
 
-    /** Entries from {@code long log index} on were given up for others. */
+    /** Truncates the Raft log from {@code long log index} on. */
     public static final byte GIVEN_UP = 21;
 
-    /** An elastic queue's assignment table, which replaces the one before: {@code long queue, bytes}. */
+    /** An elastic queue's assignment table, which replaces the previous one: {@code long queue, bytes}. */
     public static final byte TABLE = 22;
 
-    /** How far a replica has got, which replaces the record before: {@code long queue, long epoch, long step}. */
+    /** A replica's progress, which replaces the previous record: {@code long queue, long epoch, long step}. */
     public static final byte PROGRESS = 23;
 
     public static final byte PERSISTENT = 1;
@@ -104,13 +106,13 @@ public final class Records {
     /** A flag of a damaged message: its bucket follows. */
     private static final byte DAMAGED_BUCKETED = 2;
 
-    /** Another such flag: it was a state record. */
+    /** A flag of a damaged message: it was a state record. */
     private static final byte DAMAGED_STATE = 4;
 
     /** A bit of a message's state that {@link DeliveryState} leaves free: a stamp follows. */
     private static final int STAMPED = 1 << 28;
 
-    /** Another such bit: a bucket follows. */
+    /** Another bit that {@link DeliveryState} leaves free: a bucket follows. */
     private static final int BUCKETED = 1 << 27;
 
     private static final int OPTIONAL_FIELDS = STAMPED | BUCKETED;
@@ -119,22 +121,22 @@ public final class Records {
 
     private static final int STATE_AT = 1 + 1 + 8 + 8 + 8;
 
-    /** Where the stamp is in a message's payload, or else the next field. */
+    /** The offset in a message's payload of the stamp, or of the next field if there is no stamp. */
     private static final int STAMP_AT = STATE_AT + Integer.BYTES;
 
-    /** Where a message's format begins in its flags. */
+    /** The position of the message format in the flags. */
     private static final int FORMAT_SHIFT = 1;
 
-    /** A message's payload without its four variable parts. */
+    /** The size of a message's payload without its four variable parts. */
     private static final int MESSAGE_FIXED = 1 + 1 + 8 + 8 + 8 + 4 + 1 + 1 + 4;
 
-    /** A damaged message's payload without what is left of it. */
+    /** The size of a damaged message's payload without the unreadable bytes. */
     private static final int DAMAGED_FIXED = 1 + 1 + 4 * Long.BYTES + Integer.BYTES;
 
-    /** A table's payload without the table. */
+    /** The size of a table record's payload without the table. */
     public static final int TABLE_FIXED = 1 + Long.BYTES;
 
-    /** In one record. */
+    /** The most deletions in one record. */
     public static final int MAX_DELETIONS = 4096;
 
     private final CRC32C crc = new CRC32C();
@@ -160,7 +162,7 @@ public final class Records {
         return Stored.isBucket(bucket) ? Short.BYTES : 0;
     }
 
-    /** Puts a message's payload up to its body. */
+    /** Writes the part of a message's payload that precedes the body. */
     public static void putMessageHead(ByteBuffer out, long queue, Stored stored, int state, byte[] exchange) {
         Message message = stored.message();
         Stamp stamp = stored.stamp();
@@ -195,7 +197,9 @@ public final class Records {
         return padded(ENVELOPE + DAMAGED_FIXED + bucketBytes(bucket) + unreadableBytes);
     }
 
-    /** Puts a damaged message's payload. Whether it was persistent is unknown, so it counts as persistent. */
+    /**
+     * Writes a damaged message's payload. Whether the message was persistent is unknown, so it counts as persistent.
+     */
     public static void putDamaged(
             ByteBuffer out, DamagedMessage message, int bodyBytes, int bucket, byte[] unreadable) {
         int kind = (Stored.isBucket(bucket) ? DAMAGED_BUCKETED : 0) | (bucket == Stored.STATE ? DAMAGED_STATE : 0);
@@ -206,12 +210,12 @@ public final class Records {
         out.put(unreadable);
     }
 
-    /** A payload of a type and numbers. */
+    /** Encodes a payload that consists of a type and numbers. */
     public static byte[] payload(byte type, long... numbers) {
         return payload(type, new byte[0], numbers);
     }
 
-    /** A payload of a type, numbers and then further bytes. */
+    /** Encodes a payload that consists of a type, numbers and trailing bytes. */
     public static byte[] payload(byte type, byte[] rest, long... numbers) {
         ByteBuffer payload = ByteBuffer.allocate(1 + numbers.length * Long.BYTES + rest.length);
         payload.put(type);
@@ -281,9 +285,10 @@ public final class Records {
     }
 
     /**
-     * The payload's length of the record at {@code at}; -1 when there is none, -2 when it is not whole in the buffer.
+     * The payload length of the record at {@code at}; -1 if there is no valid record, -2 if the buffer holds only part
+     * of it.
      *
-     * @param room bytes from {@code at} to the end of what may be records
+     * @param room the bytes from {@code at} to the end of the area that may hold records
      */
     public int payloadLength(ByteBuffer in, int at, long room, long segment, long offset) {
         if (in.limit() - at < ENVELOPE) {
@@ -301,7 +306,7 @@ public final class Records {
                 : -1;
     }
 
-    /** The number of the format of a message's payload. */
+    /** The message format number in a message's payload. */
     public static int format(ByteBuffer in, int at) {
         return Byte.toUnsignedInt(in.get(at + 1)) >>> FORMAT_SHIFT;
     }
@@ -311,7 +316,7 @@ public final class Records {
         return in.getInt(at + STATE_AT) & ~OPTIONAL_FIELDS;
     }
 
-    /** Overwrites that state. */
+    /** Overwrites the {@link DeliveryState} in a message's payload. */
     public static void putState(ByteBuffer payload, int at, int state) {
         payload.putInt(at + STATE_AT, state | (payload.getInt(at + STATE_AT) & OPTIONAL_FIELDS));
     }
@@ -343,7 +348,7 @@ public final class Records {
         return at + STAMP_AT + ((in.getInt(at + STATE_AT) & STAMPED) == 0 ? 0 : STAMP_BYTES);
     }
 
-    /** The message of a payload of that type and format; its body's length is what is left. */
+    /** Decodes a message's payload in the given format. The body is the rest of the payload. */
     public static Message message(ByteBuffer payload, MessageFormat format) {
         ByteBuffer in = payload.duplicate();
         in.position(exchangeAt(in, in.position()));
@@ -353,7 +358,7 @@ public final class Records {
         return new Message(exchange, key, format.header(header), bytes(in, in.remaining()));
     }
 
-    /** Size of the body of a message's payload; null when the lengths within do not fit. */
+    /** The body size in a message's payload; null if the lengths in the payload are inconsistent. */
     public static @Nullable Integer bodyBytes(ByteBuffer in, int at, int length) {
         int end = at + length;
         int next = exchangeAt(in, at);
@@ -374,9 +379,9 @@ public final class Records {
     }
 
     /**
-     * How long a payload of its type has to be at least; 1 for types that are not known.
+     * The minimum length for a payload's type; 1 for unknown types.
      *
-     * @param at where it begins
+     * @param at the offset of the payload
      */
     public static int minLength(ByteBuffer in, int at) {
         return switch (in.get(at)) {
@@ -400,7 +405,7 @@ public final class Records {
         };
     }
 
-    /** The changes in a part of a decision; null when that makes no sense. */
+    /** Decodes the changes in one record of a decision; null if the record is malformed. */
     public static @Nullable List<Change> changes(ByteBuffer in, int at, int length) {
         List<Change> changes = new ArrayList<>();
         int end = at + length;

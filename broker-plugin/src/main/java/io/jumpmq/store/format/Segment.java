@@ -6,14 +6,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** One file of the log, its head, and what of it is still of use. */
+/** One file of the message log, with its header and the size of its live records. */
 public final class Segment {
     public static final String SUFFIX = ".log";
     public static final int HEAD_BYTES = 32;
 
     private static final long MAGIC = 0x4a554d504d51_4d31L; // "JUMPMQM1"
 
-    /** Version 1 had neither manifests nor notes of what was flushed. */
+    /** Version 1 had neither manifests nor flush watermarks. */
     private static final int OLDEST_VERSION = 1;
 
     /** Version 3 added stamps, buckets and the annotated mark to messages, and assignment tables. */
@@ -26,7 +26,7 @@ public final class Segment {
     private long end = HEAD_BYTES;
     private long liveBytes;
 
-    /** What a restart has to know of it. */
+    /** The segment's summary, which lets a restart skip reading the segment. */
     public final Varints summary = new Varints();
 
     public Segment(long number, Disk.File file) throws IOException {
@@ -74,7 +74,7 @@ public final class Segment {
         return String.format("%016d%s", number, SUFFIX);
     }
 
-    /** The number in a file's name; -1 when it is not a segment's. */
+    /** The segment number in a file name; -1 if it is not a segment's name. */
     public static long number(String name) {
         return number(name, SUFFIX);
     }
@@ -94,7 +94,7 @@ public final class Segment {
         return head.position(HEAD_BYTES).flip();
     }
 
-    /** A whole file: the head, then records with these payloads. */
+    /** The content of a whole file: the header, then records with these payloads. */
     public static ByteBuffer content(long number, List<byte[]> payloads) {
         ByteBuffer records = Records.encode(payloads, number, HEAD_BYTES);
         return ByteBuffer.allocate(HEAD_BYTES + records.limit())
@@ -104,11 +104,11 @@ public final class Segment {
     }
 
     /**
-     * Checks the head.
+     * Checks the file header.
      *
      * @return its format version
-     * @throws DamagedException when it is not a segment's head
-     * @throws IOException when it is of another version
+     * @throws DamagedException if the header is corrupt
+     * @throws IOException if the format version is not supported
      */
     public static int checkHead(Disk.File file, long number) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
@@ -136,9 +136,9 @@ public final class Segment {
     }
 
     /**
-     * Whether all of a directory's files have whole heads of format version 1.
+     * Whether all of a directory's files have valid headers of format version 1.
      *
-     * @param number the number in a file's name, none positive for a file without a head
+     * @param number extracts the number from a file name; zero or negative for a file without a header
      */
     public static boolean areOfVersion1(Disk disk, List<String> names, ToLongFunction<String> number)
             throws IOException {

@@ -4,7 +4,7 @@ import io.jumpmq.store.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads the records of a segment one after the other, checking each. */
+/** Reads the records of a segment sequentially, and verifies each checksum. */
 public final class SegmentScan {
     private static final int WINDOW = 1 << 20;
 
@@ -15,7 +15,7 @@ public final class SegmentScan {
     private ByteBuffer window = ByteBuffer.allocate(0);
     private long windowStart;
 
-    /** Where the record is that was read last. */
+    /** The offset of the current record. */
     private long offset;
 
     private int payload;
@@ -23,9 +23,9 @@ public final class SegmentScan {
     private long next;
 
     /**
-     * A scan.
+     * Creates a scan.
      *
-     * @param to where the last record ends at the latest
+     * @param to the offset beyond which no record may extend
      */
     public SegmentScan(Disk.File file, long number, long from, long to) {
         this.file = file;
@@ -35,7 +35,7 @@ public final class SegmentScan {
         this.windowStart = from;
     }
 
-    /** Goes to the next record; false when there is no whole one at its place. */
+    /** Advances to the next record. Returns false if there is no valid record at that offset. */
     public boolean next() throws IOException {
         offset = next;
         int found = find(offset);
@@ -49,9 +49,9 @@ public final class SegmentScan {
     }
 
     /**
-     * After {@link #next} found nothing: goes on to where the next whole record is.
+     * After {@link #next} has failed, skips ahead to the next valid record.
      *
-     * @return false when there is none any more
+     * @return false if there is none
      */
     public boolean skip() throws IOException {
         for (long at = offset + Records.ALIGNMENT; at + Records.ENVELOPE < to; at += Records.ALIGNMENT) {
@@ -63,17 +63,17 @@ public final class SegmentScan {
         return false;
     }
 
-    /** Where the record is; when there was none, where the next one should have been. */
+    /** The offset of the current record, or of the expected one after {@link #next} has failed. */
     public long offset() {
         return offset;
     }
 
-    /** Where the next record is looked for. */
+    /** The offset at which the next record is expected. */
     public long nextOffset() {
         return next;
     }
 
-    /** The payload: {@link #length} bytes from {@link #payloadAt} on. */
+    /** The buffer that holds the payload: {@link #length} bytes from {@link #payloadAt} on. */
     public ByteBuffer buffer() {
         return window;
     }
@@ -86,7 +86,7 @@ public final class SegmentScan {
         return length;
     }
 
-    /** Size of the record with its envelope and padding. */
+    /** The size of the record with its envelope and padding. */
     public int size() {
         return Records.padded(Records.ENVELOPE + length);
     }
@@ -96,8 +96,8 @@ public final class SegmentScan {
     }
 
     /**
-     * After {@link #next} found nothing: whether a later record tells that more than what was read had been flushed, so
-     * that what was not found is not just an end cut short.
+     * After {@link #next} has failed: whether a later record shows that the log was flushed beyond this offset. If so,
+     * the invalid record is damage and not a torn write.
      */
     public boolean isMoreKnownFlushed() throws IOException {
         long lost = offset;

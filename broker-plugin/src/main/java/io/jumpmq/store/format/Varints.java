@@ -4,7 +4,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Whole numbers in as few bytes as they need: LEB128, seven bits a byte, the lowest first. */
+/** A buffer of variable-length integers in LEB128: seven bits per byte, the lowest bits first. */
 public final class Varints {
     private static final int SEVEN_BITS = 0x7f;
     private static final int MORE = 0x80;
@@ -30,12 +30,12 @@ public final class Varints {
         return this;
     }
 
-    /** The bytes that were put. */
+    /** The number of bytes in the buffer. */
     public int size() {
         return size;
     }
 
-    /** All that was put, which takes no memory here any more. */
+    /** Returns the content and releases the buffer's memory. */
     public byte[] take() {
         byte[] taken = Arrays.copyOf(bytes, size);
         bytes = NONE;
@@ -46,7 +46,7 @@ public final class Varints {
     /**
      * Reads a number.
      *
-     * @throws BufferUnderflowException when there is no end to it
+     * @throws BufferUnderflowException if it is truncated
      */
     public static long get(ByteBuffer in) {
         long number = 0;

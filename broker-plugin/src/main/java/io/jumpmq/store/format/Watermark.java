@@ -6,23 +6,23 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * Up to where a directory's files have been flushed, noted before anybody is told of it: what is damaged in front of that is no
- * end that was cut short. Notes are written, not flushed: after a power loss they may say less.
+ * How far a directory's files are flushed. It is written before any confirm, so an invalid record before the watermark
+ * is damage and not a torn write. The watermark itself is not flushed, so after a power loss it may be too low.
  *
- * @param number of the file
- * @param end offset in it; all files before it are flushed whole
+ * @param number the file's number
+ * @param end the offset in that file; all earlier files are completely flushed
  */
 public record Watermark(long number, long end) implements Comparable<Watermark> {
     public static final String NAME = "flushed";
 
     public static final Watermark NOTHING = new Watermark(0, 0);
 
-    /** Up to where this file is flushed at least; nothing is known of files behind. */
+    /** The offset up to which this file is known to be flushed. Nothing is known about files after the watermark's. */
     public long endIn(long fileNumber) {
         return fileNumber == number ? end : 0;
     }
 
-    /** Makes a file of it, in place of any that is there. */
+    /** Creates or replaces the watermark file. */
     public void create(Disk disk) throws IOException {
         disk.replace(NAME, content());
     }
@@ -36,9 +36,9 @@ public record Watermark(long number, long end) implements Comparable<Watermark> 
     }
 
     /**
-     * Reads it.
+     * Reads the watermark file.
      *
-     * @throws DamagedException when it is not as it was written
+     * @throws DamagedException if it is corrupt
      */
     public static Watermark read(Disk disk) throws IOException {
         long[] numbers = DualSlotFile.read(disk, NAME);

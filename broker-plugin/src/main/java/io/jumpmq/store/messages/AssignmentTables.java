@@ -17,27 +17,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last assignment table of each elastic queue, in memory and as a record in the log.
  *
- * <p>The order of messages never depends on a table, so nothing waits for one. On a full disk it stays in memory until there is room,
- * and it does not keep a segment from being deleted.
+ * <p>The order of messages never depends on a table, so nothing waits for one. On a full disk a table stays in memory
+ * until there is space, and it does not keep a segment from being deleted.
  */
 public final class AssignmentTables {
     private final Map<Long, byte[]> tables = new HashMap<>();
 
-    /** The records of the tables that are written. */
+    /** The record locations of the written tables, by queue. */
     private final Map<Long, Location> written = new HashMap<>();
 
     private final Set<Long> unwritten = new LinkedHashSet<>();
     private final Map<Long, Location> lost = new TreeMap<>();
     private long bytes;
 
-    /** Where a table's record is. */
     public record Location(Segment segment, long offset, int size) {}
 
     byte @Nullable [] get(long queue) {
         return tables.get(queue);
     }
 
-    /** The size of their records. */
+    /** The total size of the tables' records. */
     long bytes() {
         return bytes;
     }
@@ -69,7 +68,7 @@ public final class AssignmentTables {
         unwritten.remove(queue);
     }
 
-    /** Appends the unwritten tables for which the log has room. */
+    /** Appends the unwritten tables for which the log has space. */
     void write(SegmentWriter writer) throws IOException {
         if (unwritten.isEmpty() || writer.isStopped()) {
             return;
@@ -89,7 +88,7 @@ public final class AssignmentTables {
         }
     }
 
-    /** Writes the tables again whose records are in the segments up to this one. */
+    /** Rewrites the tables whose records are in this segment or an earlier one. */
     void carry(long lastSegment, SegmentWriter writer) throws IOException {
         written.forEach((queue, location) -> {
             if (location.segment.number <= lastSegment) {
@@ -100,7 +99,7 @@ public final class AssignmentTables {
         write(writer);
     }
 
-    /** A start has found a table's record. Only the last one of each queue is read, by {@link #readFound}. */
+    /** Notes a table record that recovery has found. {@link #readFound} reads only the last one of each queue. */
     void found(long queue, Location location) {
         written.put(queue, location);
     }

@@ -16,7 +16,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
-/** Sums up a queue's messages. It receives each one once, in ascending order. */
+/**
+ * Collects statistics about a queue's stored messages. It receives each message once, in ascending order of position.
+ */
 interface Census {
     /**
      * Counts a message.
@@ -39,7 +41,7 @@ interface Census {
                 message.bucket());
     }
 
-    /** For a queue that starts to run. */
+    /** Collects what a queue needs when it starts. */
     final class OfQueue implements Census {
         private final List<Died> dead = new ArrayList<>();
         private final Map<Integer, Sums> ready = new TreeMap<>();
@@ -104,7 +106,7 @@ interface Census {
         }
     }
 
-    /** For a comparison with another replica. */
+    /** Collects what is needed to compare this replica with another. */
     final class OfReplica implements Census {
         private final Set<Long> unreadable;
         private final Roaring64NavigableMap live = new Roaring64NavigableMap();

@@ -10,9 +10,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives space back, from the oldest segment on: what is left of it is carried to the end when garbage outweighs what is of use, so
- * that a record of a deletion never goes before what it deletes, and the disk holds at most twice what is of use and two segments.
- * What cannot be read is carried as it is.
+ * Reclaims disk space. Only the oldest segment is ever removed, so a deletion record never disappears before the
+ * message that it deletes. When garbage exceeds live data, the oldest segment's live records are first copied to the
+ * end of the log. The log therefore takes at most twice the live data plus two segments. Unreadable records are copied
+ * unchanged.
  */
 final class Compaction {
     private static final int CARRY_BYTES = 1 << 20;
@@ -23,10 +24,13 @@ final class Compaction {
     private final FlushProgress progress;
     private final long segmentBytes;
 
-    /** The segment that was written to when the disk refused to give the oldest one; it is asked again in the next. */
+    /**
+     * The number of the active segment when reading the oldest one failed. The read is retried once the next segment is
+     * active.
+     */
     private long unreadable;
 
-    /** Of the oldest segment, when what is left of it is being carried on. */
+    /** The scan of the oldest segment, while its live records are being copied. */
     private @Nullable SegmentScan carrying;
 
     /** The segments up to this number were empty when the log ended at {@link #emptied}. They stay until that is flushed. */
@@ -48,9 +52,9 @@ final class Compaction {
     }
 
     /**
-     * Does a piece of the work.
+     * Does one step of compaction.
      *
-     * @return a segment that is of no use any more and may be deleted, once nobody reads it; null for none
+     * @return an obsolete segment, which may be deleted once no read uses it; null if there is none
      */
     @Nullable Segment run() throws IOException {
         Segment oldest = segments.oldest();
@@ -64,7 +68,7 @@ final class Compaction {
             }
             carry(oldest);
         } else if (segments.diskBytes() <= 2 * rewritten) {
-            return null; // Tables and progress would fill as many new segments as they leave.
+            return null; // Rewriting the tables and progress records would fill as many segments as it frees.
         }
         if (oldest.liveBytes() > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
@@ -90,7 +94,7 @@ final class Compaction {
         return progress.covers(emptied);
     }
 
-    /** Copies some of what is left of the oldest segment to the end. */
+    /** Copies some of the oldest segment's live records to the end of the log. */
     private void carry(Segment oldest) throws IOException {
         Segment into = writer.active();
         if (unreadable == into.number) {
@@ -104,8 +108,7 @@ final class Compaction {
         long begun = into.end();
         while (writer.active() == into && into.end() - begun < CARRY_BYTES && oldest.liveBytes() > 0) {
             if (!carryNext(oldest, scan)) {
-                // The disk is full: it goes on from this record when there is room. Giving back space must not take
-                // any.
+                // The disk is full, so resume from this record later. Compaction must not use up the last free space.
                 carrying = new SegmentScan(oldest.file, oldest.number, scan.offset(), oldest.end());
                 break;
             }
@@ -125,7 +128,7 @@ final class Compaction {
         return isWhole ? writer.hasRoom(scan.size()) && carry(oldest, scan) : quarantine(oldest, scan.offset(), gapEnd);
     }
 
-    /** Copies a record if it is of a message that is there and lies here. */
+    /** Copies a record if it is the current record of a live message. */
     private boolean carry(Segment from, SegmentScan scan) throws IOException {
         if (scan.type() != Records.MESSAGE && scan.type() != Records.DAMAGED) {
             return true;
@@ -161,12 +164,12 @@ final class Compaction {
         return true;
     }
 
-    // What cannot be read.
+    // Unreadable messages.
 
     /**
-     * Sets all messages aside that lie in a part of a segment that is no record.
+     * Quarantines all messages in a corrupt range of a segment.
      *
-     * @return whether there was room to
+     * @return whether all of them could be copied
      */
     private boolean quarantine(Segment segment, long from, long to) throws IOException {
         boolean done = true;
@@ -174,29 +177,30 @@ final class Compaction {
             done &= quarantine(message.queue(), message.position());
         }
         if (done && to >= segment.end() && segment.liveBytes() > 0 && from > Segment.HEAD_BYTES) {
-            return quarantine(segment, Segment.HEAD_BYTES, to); // Whatever it is that no record was found of.
+            return quarantine(segment, Segment.HEAD_BYTES, to); // Covers any live message whose record the scan missed.
         }
         return done;
     }
 
     /**
-     * A message cannot be read: its bytes are copied to the end as they are, so that nothing else depends on them.
+     * Quarantines an unreadable message, and copies its raw bytes to the end of the log so that its segment can be
+     * deleted.
      *
-     * @return whether that could be done; it is known to be damaged in any case
+     * @return whether the bytes were copied; the message is marked as damaged in either case
      */
     boolean quarantine(long queue, long position) throws IOException {
         QueueIndex known = index.known(queue);
         long place = known == null ? QueueIndex.NOWHERE : known.place(position);
         Segment from = segments.get(place >>> Integer.SIZE);
         if (known == null || place == QueueIndex.NOWHERE || from == null) {
-            return true; // It is gone meanwhile.
+            return true; // The message has been deleted meanwhile.
         }
         int body = known.bodyBytes(position);
         long offset = MessageIndex.offset(place);
         index.quarantine().add(new DamagedMessage(queue, position, from.file.name(), offset));
         byte[] raw = raw(from, offset, known.size(position));
         if (raw == null) {
-            unreadable = writer.active().number; // It stays where it is: the disk may give it another time.
+            unreadable = writer.active().number; // The record stays in place, because a later read may succeed.
             return false;
         }
         int bucket = known.bucket(position);
@@ -212,7 +216,7 @@ final class Compaction {
         return true;
     }
 
-    /** What can be read of a record that is none; null when the disk refuses. */
+    /** Reads the raw bytes of a corrupt record; null if the read fails. */
     private static byte @Nullable [] raw(Segment segment, long offset, int size) {
         ByteBuffer raw = ByteBuffer.allocate(size);
         try {

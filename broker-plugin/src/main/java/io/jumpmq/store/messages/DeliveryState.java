@@ -7,16 +7,17 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message's state in four bytes. The lower bits are its {@linkplain Inventory#state delivery count and death}; one more says that
- * it was annotated. The two highest bits, the mark, say whether its priority is high for a quorum queue, so that a start need not
- * read the message. They are zero in records of a requeue, and in messages that earlier releases wrote.
+ * A message's state in four bytes. The lower bits hold its {@linkplain Inventory#state delivery count and dead-letter
+ * reason}, and one more bit says that it was annotated. The two highest bits, called the mark, say whether a quorum
+ * queue treats its priority as high, so that a start need not read the message. The mark is zero in requeue records,
+ * and in messages that earlier releases wrote.
  */
 public final class DeliveryState {
     static final int ANNOTATED = 1 << 29;
 
     private static final int URGENCY_SHIFT = 30;
 
-    /** The marks. Both known ones set the sign bit, with which earlier releases ignore a fate. */
+    /** The values of the mark. Both priority marks set the sign bit, which makes earlier releases ignore the state. */
     static final int UNMARKED = 0;
 
     /** Marks a state record. */
@@ -49,7 +50,7 @@ public final class DeliveryState {
         return withMark(state, markOf(message.message().header().priority()));
     }
 
-    /** Only the delivery count and the death. */
+    /** Keeps only the delivery count and the dead-letter reason. */
     static int deliveries(int fate) {
         return fate & (ANNOTATED - 1);
     }
@@ -58,7 +59,7 @@ public final class DeliveryState {
         return Inventory.count(fate);
     }
 
-    /** Null: it did not die. */
+    /** The reason why the message awaits dead-lettering; null if it does not. */
     public static @Nullable DeathReason reason(int fate) {
         return Inventory.death(deliveries(fate));
     }

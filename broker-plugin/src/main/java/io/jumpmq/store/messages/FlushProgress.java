@@ -5,7 +5,10 @@ import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.MessageSegments.Commit;
 import java.io.IOException;
 
-/** Up to where the log is flushed: told by whoever flushes, noted in the directory, asked by whoever writes. */
+/**
+ * Tracks how far the message log is flushed, and records that in the watermark file. The flushing thread updates it,
+ * and the writing thread reads it.
+ */
 final class FlushProgress {
     private final DualSlotFile watermark;
     private volatile long segment;
@@ -15,22 +18,25 @@ final class FlushProgress {
         this.watermark = watermark;
     }
 
-    /** Something was flushed; notes it, unless a later commit is noted. Any thread. */
+    /** Records a flushed commit, unless a later one is already recorded. Thread-safe. */
     synchronized void flushed(Commit commit) throws IOException {
         if (covers(commit)) {
             return;
         }
         watermark.write(commit.segment().number, commit.end());
-        end = commit.end(); // Before the number: a mixture must not tell too much.
+        end =
+                commit
+                        .end(); // Set before the segment number, so that a concurrent reader never sees too high a
+                                // position.
         segment = commit.segment().number;
     }
 
-    /** Up to where this segment is flushed, if it is the one that was flushed last; else 0. */
+    /** The flushed offset in this segment if it is the most recently flushed one; otherwise 0. */
     long endIn(Segment asked) {
         return segment == asked.number ? end : 0;
     }
 
-    /** Whether something that comes after this segment is flushed. */
+    /** Whether data in a later segment has been flushed. */
     boolean isBeyond(Segment asked) {
         return segment > asked.number;
     }

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Where the messages of all queues are, and how much of each segment they take. */
+/** The locations of all queues' messages, and the live bytes that they occupy in each segment. */
 public final class MessageIndex {
-    /** How much {@link #readPriorities} reads at a time. */
+    /** How many bytes {@link #readPriorities} reads at a time. */
     private static final int READ_BYTES = 1 << 20;
 
     private static final int REMOVED_AT_ONCE = 32;
@@ -45,7 +45,7 @@ public final class MessageIndex {
         return place & 0xffff_ffffL;
     }
 
-    /** Messages that cannot be read any more, and what is known of them. */
+    /** The messages that are known to be unreadable. */
     public Quarantine quarantine() {
         return quarantine;
     }
@@ -55,29 +55,29 @@ public final class MessageIndex {
         return tables;
     }
 
-    /** How far the replicas of quorum queues have got. */
+    /** The progress of this node's replicas of quorum queues. */
     public ReplicaProgress progress() {
         return progress;
     }
 
-    /** Bytes of records of messages that are there. Any thread; a moment old. */
+    /** The total size of all live message records. Any thread may read it, and may get a slightly stale value. */
     public long liveBytes() {
         return liveBytes;
     }
 
-    // What was found when the log was opened.
+    // The results of recovery.
 
-    /** For recovery: whether the broker stopped in order, as far as has been read. */
+    /** Notes during recovery whether the records read so far end with a clean shutdown. */
     void stoppedInOrder(boolean inOrder) {
         stoppedInOrder = inOrder;
     }
 
-    /** What there is of a queue. */
+    /** Summarises a queue's stored messages, so that the queue can start. */
     public Recovered recovered(long queue) {
         return recovered(queue, Map.of());
     }
 
-    /** What there is of a queue, together with messages that are not written yet, by position. */
+    /** Summarises a queue's stored messages together with the given unwritten ones, which are keyed by position. */
     public Recovered recovered(long queue, Map<Long, Stored> unwritten) {
         Census.OfQueue census = new Census.OfQueue();
         count(queue, unwritten, Set.of(), census);
@@ -94,7 +94,7 @@ public final class MessageIndex {
         return census.result(tables.get(queue));
     }
 
-    /** An unwritten message counts instead of a written one at its position. */
+    /** An unwritten message takes precedence over a written one at the same position. */
     private void count(long queue, Map<Long, Stored> unwritten, Set<Long> unreadable, Census census) {
         TreeMap<Long, Stored> left = new TreeMap<>(unwritten);
         QueueIndex index = queues.get(queue);
@@ -135,7 +135,7 @@ public final class MessageIndex {
         }
     }
 
-    /** The highest queue number that is known here. */
+    /** The highest queue id in the index. */
     public long highestQueue() {
         return queues.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
@@ -145,7 +145,7 @@ public final class MessageIndex {
         return Set.copyOf(queues.keySet());
     }
 
-    /** Where the foremost of a queue's messages lies; null when it has none. */
+    /** The earliest log location of any of a queue's messages; null if it has none. */
     public @Nullable Watermark firstPlace(long queue) {
         long[] first = {Long.MAX_VALUE};
         QueueIndex index = queues.get(queue);
@@ -158,20 +158,20 @@ public final class MessageIndex {
         return first[0] == Long.MAX_VALUE ? null : new Watermark(first[0] >>> Integer.SIZE, offset(first[0]));
     }
 
-    // What comes, moves and goes.
+    // Adding, moving and removing messages.
 
-    /** The index of a queue, a new one if need be. */
+    /** Returns a queue's index, and creates it if necessary. */
     QueueIndex of(long queue) {
         return queues.computeIfAbsent(queue, unused -> new QueueIndex());
     }
 
-    /** The index of a queue; null when nothing is known of it. */
+    /** Returns a queue's index; null if it has none. */
     public @Nullable QueueIndex known(long queue) {
         return queues.get(queue);
     }
 
     /**
-     * A message is there, and no longer where it was before, if it was.
+     * Sets a message's location, replacing any earlier one.
      *
      * @return whether the position was free
      */
@@ -195,7 +195,7 @@ public final class MessageIndex {
         liveBytes -= size;
     }
 
-    /** Forgets a message; false when it is not there. */
+    /** Removes a message. Returns false if it was not in the index. */
     boolean remove(long queue, long position) {
         QueueIndex index = queues.get(queue);
         long place = index == null ? QueueIndex.NOWHERE : index.place(position);
@@ -208,7 +208,7 @@ public final class MessageIndex {
         return true;
     }
 
-    /** Forgets all messages of a queue from one position to another, and returns whether there were any. */
+    /** Removes a queue's messages in a range of positions, and returns whether there were any. */
     boolean removeRange(long queue, long first, long last) {
         QueueIndex index = queues.get(queue);
         if (index == null) {
@@ -235,7 +235,7 @@ public final class MessageIndex {
         return index.count() < before;
     }
 
-    /** Forgets a queue with all its messages. */
+    /** Removes a queue with all its messages. */
     void removeQueue(long queue) {
         quarantine.remove(queue);
         tables.remove(queue);
@@ -249,9 +249,12 @@ public final class MessageIndex {
         }
     }
 
-    // Where to read.
+    // Lookups for reading.
 
-    /** Where the next messages of a queue that a filter selects are, from a position on; at least one if there is any. */
+    /**
+     * Locates the next messages of a queue that match a filter, from a position on. Returns at least one if any
+     * matches.
+     */
     List<Slot> find(long queue, long from, QueueIndex.Filter filter, int maxMessages, int maxBytes) {
         List<Slot> found = new ArrayList<>();
         QueueIndex index = queues.get(queue);
@@ -269,7 +272,7 @@ public final class MessageIndex {
         return found;
     }
 
-    /** Where a message is; null if the position holds none. */
+    /** Locates a message; null if the position holds none. */
     public @Nullable Slot find(long queue, long position) {
         QueueIndex index = queues.get(queue);
         long place = index == null ? QueueIndex.NOWHERE : index.place(position);
@@ -293,7 +296,7 @@ public final class MessageIndex {
                 quarantine.contains(queue, position));
     }
 
-    /** The messages that lie between two offsets. Looks at all there are: for damage only. */
+    /** The messages between two offsets of a segment. This scans the whole index, so it is used only after damage. */
     public List<DamagedMessage> messagesIn(Segment segment, long from, long to) {
         List<DamagedMessage> found = new ArrayList<>();
         queues.forEach((queue, index) -> index.visit(0, (position, place, size, body) -> {

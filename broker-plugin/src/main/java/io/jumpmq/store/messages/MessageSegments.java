@@ -22,25 +22,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The message log of a node: segments in a row, the last one written to. Not thread-safe; one thread owns it, but for
- * {@link Commit#flush} and reading at a {@link Slot}.
+ * A node's message log: a sequence of segments, of which the last is written to. One thread owns it; other threads may
+ * only call {@link Commit#flush} and read at a {@link Slot}.
  *
- * <p>What is appended is there for {@link #find} after the next {@link #write}, and durable after the {@link Commit} of
- * that.
+ * <p>An appended message is visible to {@link #find} after the next {@link #write}, and durable once that write's
+ * {@link Commit} is flushed.
  */
 public final class MessageSegments {
     private static final int FLUSHED_SIZE = Records.size(2);
 
-    /** Where new segments come from. */
+    /** Provides the files for new segments. */
     public interface Supply {
         /**
-         * A new segment's file, with its head in it.
+         * Returns the file for a new segment, with its header written.
          *
-         * @throws NotWrittenException when the disk has no room
+         * @throws NotWrittenException if the disk is full
          */
         Disk.File take(long number, long size) throws IOException;
 
-        /** Whether {@link #take} has a file of such a size at hand, whatever room the disk has. */
+        /** Whether a file of this size is already prepared, so that {@link #take} succeeds even on a full disk. */
         boolean isReady(long size);
 
         /** Takes back the file of a discarded segment, to delete or reuse it. */
@@ -48,10 +48,10 @@ public final class MessageSegments {
     }
 
     /**
-     * Where a message is.
+     * The location of a message.
      *
-     * @param fate see {@link DeliveryState}
-     * @param isQuarantined whether it is known that it cannot be read
+     * @param fate the message's {@link DeliveryState}
+     * @param isQuarantined whether the message is known to be unreadable
      */
     public record Slot(
             long position, Segment segment, long offset, int size, int bodyBytes, int fate, boolean isQuarantined) {
@@ -63,13 +63,13 @@ public final class MessageSegments {
             return DeliveryState.mark(fate) == DeliveryState.STATE;
         }
 
-        /** Whether it died and is kept until its dead letter is safe. */
+        /** Whether the message is being dead-lettered, and is kept until its target has stored it. */
         public boolean died() {
             return DeliveryState.reason(fate) != null;
         }
     }
 
-    /** Something written that {@link #flush} makes durable. */
+    /** The end of a write. {@link #flush} makes the log durable up to there. */
     public record Commit(Segment segment, long end) {
         public void flush() throws IOException {
             segment.file.flush();
@@ -87,12 +87,12 @@ public final class MessageSegments {
     private FlushProgress progress;
     private Compaction compaction;
 
-    /** The last note of what was flushed: in which segment it is, and up to where it was. */
+    /** The flushed position that the last {@code FLUSHED} record reported: a segment and an offset. */
     private long toldSegment;
 
     private long toldFlushed;
 
-    @SuppressWarnings("NullAway.Init") // What begin() sets is not used before.
+    @SuppressWarnings("NullAway.Init") // The fields that begin() sets are not used earlier.
     MessageSegments(Disk disk, Supply supply, long segmentBytes) {
         this.disk = disk;
         this.supply = supply;
@@ -100,10 +100,10 @@ public final class MessageSegments {
     }
 
     /**
-     * Opens a log, or begins one.
+     * Opens or creates a log.
      *
-     * @param segmentBytes size of new segments
-     * @throws DamagedException when what had been flushed is not there
+     * @param segmentBytes the size of new segments
+     * @throws DamagedException if flushed data is missing or corrupt
      */
     public static MessageSegments open(Disk disk, Supply supply, long segmentBytes) throws IOException {
         SegmentRecovery found = SegmentRecovery.read(disk, supply, segmentBytes, DamageHandler.REFUSED);
@@ -111,7 +111,7 @@ public final class MessageSegments {
         return found.log();
     }
 
-    /** Goes on behind what was found, which is in this log already: in a new segment. */
+    /** Starts writing in a new segment, after recovery has filled this log's index. */
     public void begin(SegmentRecovery found) throws IOException {
         found.settle();
         writer = new SegmentWriter(supply, segmentBytes, segments);
@@ -121,12 +121,10 @@ public final class MessageSegments {
         compaction = new Compaction(segments, index, writer, progress, segmentBytes);
     }
 
-    /** Where its messages are. */
     public MessageIndex index() {
         return index;
     }
 
-    /** Its files. */
     public SegmentTable segments() {
         return segments;
     }
@@ -138,7 +136,10 @@ public final class MessageSegments {
 
     // Writing.
 
-    /** Writes the deletions that must precede a message, and returns whether it can be appended now, whatever room the disk has. */
+    /**
+     * Writes the deletions that must precede a message, and returns whether the message fits into space that is already
+     * allocated.
+     */
     public boolean makeRoom(long queue, Stored message) throws IOException {
         if (notes.precede(queue, message.position())) {
             notes.write(writer);
@@ -170,26 +171,29 @@ public final class MessageSegments {
         }
     }
 
-    /** Replaces a queue's assignment table. The next {@link #write} with room for it writes it. */
+    /** Replaces a queue's assignment table. The next {@link #write} that has space for the table writes it. */
     public void saveTable(long queue, byte[] table) {
         index.of(queue); // So that the table is deleted with its queue.
         index.tables().save(queue, table);
     }
 
-    /** Replaces a replica's progress. It is written behind the deletions and states that are pending. */
+    /** Replaces a replica's progress. It is written after the pending deletions and state changes. */
     public void saveProgress(long queue, Progress reached) {
         index.of(queue); // So that the record is deleted with its queue.
         index.progress().save(queue, reached);
     }
 
-    /** Deletes a message; without effect if it is not there. */
+    /** Deletes a message if it exists. */
     public void delete(long queue, long position) {
         if (index.remove(queue, position)) {
             notes.add(queue, position);
         }
     }
 
-    /** Deletes all messages of a queue from one position to another. A crash keeps ranges and later messages in their order. */
+    /**
+     * Deletes a queue's messages in a range of positions. After a crash, range deletions and later messages keep their
+     * order.
+     */
     public void deleteRange(long queue, long first, long last) {
         if (index.removeRange(queue, first, last)) {
             notes.addRange(queue, first, last);
@@ -202,7 +206,7 @@ public final class MessageSegments {
         notes.add(queue);
     }
 
-    /** Sets the delivery count and the death of a message; without effect if it is not there. */
+    /** Sets a message's delivery count and dead-letter reason, if the message exists. */
     public void returned(long queue, long position, int state) {
         if (index.contains(queue, position)) {
             index.of(queue).returned(position, state);
@@ -210,19 +214,19 @@ public final class MessageSegments {
         }
     }
 
-    /** Appends the deletions and states that are pending; false when the disk has no room for all of them. */
+    /** Appends the pending deletions and state changes. Returns false if the disk lacks space for some of them. */
     public boolean appendNotes() throws IOException {
         notes.write(writer);
         return notes.isEmpty();
     }
 
     /**
-     * Notes up to where queues have delivered, and that the broker stops in order: the next start may rely on it.
+     * Records each queue's last delivered position and a clean shutdown, on which the next start may rely.
      *
-     * @return false when the disk has no room for that, so that the next start is as after a crash
+     * @return false if the disk is full, in which case the next start recovers as after a crash
      */
     public boolean stop(Map<Long, Long> seen) throws IOException {
-        write(); // With a note of what was flushed: none may follow the last record.
+        write(); // Writes any FLUSHED record now, because nothing may follow the STOPPED record.
         writer.stop();
         boolean inOrder = true;
         try {
@@ -252,9 +256,9 @@ public final class MessageSegments {
     }
 
     /**
-     * Writes what was appended and deleted since the last time.
+     * Writes everything that was appended or deleted since the last call.
      *
-     * @return what has to be flushed for that to be durable; null when there was nothing
+     * @return the commit to flush for durability; null if there was nothing to write
      */
     public @Nullable Commit write() throws IOException {
         notes.write(writer);
@@ -267,7 +271,8 @@ public final class MessageSegments {
         Segment active = writer.active();
         long flushed = progress.endIn(active);
         long told = toldSegment == active.number ? toldFlushed : 0;
-        // More than the record that told of it the last time; and in the segment that it tells of.
+        // Record the flushed offset if more than the last such record has been flushed, and if the record fits into the
+        // segment that it describes.
         if (!writer.isStopped() && flushed > told + FLUSHED_SIZE && writer.fits(FLUSHED_SIZE)) {
             toldSegment = active.number;
             toldFlushed = flushed;
@@ -284,12 +289,15 @@ public final class MessageSegments {
         return commit.end - progress.endIn(commit.segment);
     }
 
-    /** Something was flushed; notes it. Any thread. */
+    /** Records that a commit has been flushed. Thread-safe. */
     public void flushed(Commit commit) throws IOException {
         progress.flushed(commit);
     }
 
-    /** Where the next messages of a queue with these priorities are, from a position on; at least one if there is any. */
+    /**
+     * Locates the next messages of a queue with these priorities, from a position on. Returns at least one if any
+     * matches.
+     */
     public List<Slot> find(long queue, long from, Priorities priorities, int maxMessages, int maxBytes) {
         return index.find(
                 queue,
@@ -304,14 +312,14 @@ public final class MessageSegments {
         return index.find(queue, from, (mark, priority, isExact) -> true, maxMessages, maxBytes);
     }
 
-    // Space, and what cannot be read.
+    // Compaction and unreadable messages.
 
-    /** {@link Compaction#run}. */
+    /** See {@link Compaction#run}. */
     public @Nullable Segment compact() throws IOException {
         return compaction.run();
     }
 
-    /** {@link Compaction#quarantine}. */
+    /** See {@link Compaction#quarantine}. */
     public boolean quarantine(long queue, long position) throws IOException {
         return compaction.quarantine(queue, position);
     }
@@ -324,24 +332,24 @@ public final class MessageSegments {
         }
     }
 
-    /** Writes the summary of a sealed segment. Any thread. */
+    /** Writes the summary of a sealed segment. Any thread may call this. */
     public void writeSummary(Segment sealed) throws IOException {
         disk.replace(
                 SegmentSummary.name(sealed.number),
                 SegmentSummary.file(sealed.summary.take(), sealed.number, sealed.end()));
     }
 
-    /** Deletes a segment that {@link #compact} gave up. */
+    /** Deletes a segment that {@link #compact} has returned. */
     public void discard(Segment segment) throws IOException {
         segment.file.close();
         disk.delete(SegmentSummary.name(segment.number));
         supply.giveBack(segment.file.name());
     }
 
-    /** Closes all files; writes nothing. */
+    /** Closes all files without writing. */
     public void close() throws IOException {
         segments.close();
-        if (progress != null) { // It has begun.
+        if (progress != null) { // Null before begin().
             progress.close();
         }
     }

@@ -11,7 +11,10 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Deletions, changes of state and progress that the index has and the log does not yet. When the disk is full, they wait here for room. */
+/**
+ * Deletions, state changes and replica progress that are applied to the index but not yet written to the log. On a full
+ * disk they wait here for space.
+ */
 final class PendingNotes {
     private static final int RANGE_SIZE = Records.size(3);
     private static final int STATE_SIZE = Records.padded(Records.ENVELOPE + 1 + 2 * Long.BYTES + Integer.BYTES);
@@ -20,7 +23,10 @@ final class PendingNotes {
     private final Map<Long, Positions> messages = new HashMap<>();
     private final ArrayDeque<Long> queues = new ArrayDeque<>();
 
-    /** In the order of their deletion. Each one removed a message, so they are no more than the index held. */
+    /**
+     * The deleted ranges, in order. Each one removed a message, so their number cannot exceed that of the indexed
+     * messages.
+     */
     private final ArrayDeque<Range> ranges = new ArrayDeque<>();
 
     private final Set<Place> states = new LinkedHashSet<>();
@@ -55,7 +61,7 @@ final class PendingNotes {
         return !(messages.isEmpty() && queues.isEmpty() && ranges.isEmpty() && states.isEmpty());
     }
 
-    /** Whether deletions must be written before this message: a start would apply them to it otherwise. */
+    /** Whether deletions must be written before this message, because recovery would otherwise apply them to it. */
     boolean precede(long queue, long position) {
         Positions deleted = messages.isEmpty() ? null : messages.get(queue);
         return !ranges.isEmpty() || (deleted != null && deleted.highest >= position);
@@ -73,13 +79,16 @@ final class PendingNotes {
         messages.computeIfAbsent(queue, unused -> new Positions()).add(position);
     }
 
-    /** A queue with all its messages. */
+    /** Adds the deletion of a whole queue. */
     void add(long queue) {
         messages.remove(queue);
         queues.add(queue);
     }
 
-    /** Writes them. What finds no room stays for the next time; a crash before that only brings messages back. */
+    /**
+     * Writes the pending records. Those that do not fit stay for the next call; a crash before then only brings deleted
+     * messages back.
+     */
     void write(SegmentWriter writer) throws IOException {
         writeRanges(writer);
         writeStates(writer);

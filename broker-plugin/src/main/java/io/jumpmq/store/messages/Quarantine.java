@@ -9,9 +9,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Which messages are known to be damaged. Belongs to whom the segments belong to, but for what any thread may ask. */
+/**
+ * The messages that are known to be damaged. It belongs to the thread that owns the segments, except for the methods
+ * marked as thread-safe.
+ */
 public final class Quarantine {
-    /** Nobody reads more of them one by one. */
+    /** The most messages that are listed individually. */
     private static final int MAX_LISTED = 1_000;
 
     private final Map<Long, TreeMap<Long, DamagedMessage>> byQueue = new HashMap<>();
@@ -19,7 +22,7 @@ public final class Quarantine {
     private volatile int count;
     private volatile Map<Long, Integer> counts = Map.of();
 
-    /** Those of which nobody was told yet. */
+    /** The messages that have not been reported yet. */
     private final List<DamagedMessage> news = new ArrayList<>();
 
     boolean contains(long queue, long position) {
@@ -32,7 +35,7 @@ public final class Quarantine {
         return ofQueue == null ? Set.of() : ofQueue.keySet();
     }
 
-    /** Notes a message; false when it was known. */
+    /** Adds a message. Returns false if it was already known. */
     boolean add(DamagedMessage message) {
         boolean isNew = byQueue.computeIfAbsent(message.queue(), unused -> new TreeMap<>())
                         .putIfAbsent(message.position(), message)
@@ -69,7 +72,7 @@ public final class Quarantine {
         }
     }
 
-    /** Those that were found since the last time, and are still there. */
+    /** Returns the messages that were added since the last call and have not been deleted. */
     public List<DamagedMessage> news() {
         List<DamagedMessage> told = List.copyOf(news);
         news.clear();
@@ -90,17 +93,17 @@ public final class Quarantine {
         count = each.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** The first of them. Any thread. */
+    /** The first damaged messages, up to the listing limit. Thread-safe. */
     public List<DamagedMessage> messages() {
         return listed;
     }
 
-    /** How many there are. Any thread. */
+    /** The number of damaged messages. Thread-safe. */
     public int count() {
         return count;
     }
 
-    /** How many there are of a queue. Any thread. */
+    /** The number of damaged messages in a queue. Thread-safe. */
     public int count(long queue) {
         return counts.getOrDefault(queue, 0);
     }

@@ -13,16 +13,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one queue's messages are, by position: 16 bytes each, and 2 more for a bucket.
+ * The locations of one queue's messages, by position. Each entry takes 16 bytes, and 2 more with a bucket.
  *
- * <p>A block goes when it is empty. One that is only thinned out, as by the backlog of one member of an elastic queue, is packed
- * after a delay. A queue that is consumed in order empties its blocks before that, and so never pays for packing.
+ * <p>An empty block is removed. A block that is only sparse, for example because one member of an elastic queue has a
+ * backlog, is packed after a delay. A queue that is consumed in order empties its blocks before that, and so never pays
+ * for packing.
  */
 public final class QueueIndex {
-    /** Of a message that is not there. */
+    /** The location of a message that does not exist. */
     static final long NOWHERE = 0;
 
-    /** In additions and removals. */
+    /** The delay before a sparse block is packed, counted in additions and removals. */
     private static final int PACK_DELAY = 4 * IndexBlock.POSITIONS;
 
     private final TreeMap<Long, IndexBlock> blocks = new TreeMap<>();
@@ -30,19 +31,25 @@ public final class QueueIndex {
     /** The blocks that will be packed, the earliest first. */
     private final ArrayDeque<IndexBlock> thinned = new ArrayDeque<>(0);
 
-    /** The block that was used last, which spares most calls a search. */
+    /** The most recently used block, which saves most calls a search. */
     private @Nullable IndexBlock recent;
 
-    /** The {@link DeliveryState} of those that have come back, died or been annotated; most queues have none. */
+    /**
+     * The {@link DeliveryState} of messages that were requeued, await dead-lettering or were annotated. Most queues
+     * have none.
+     */
     private @Nullable Map<Long, Integer> deliveryCounts;
 
     private int count;
     private long changes;
 
-    /** Told when the broker stopped in order. */
+    /** The last delivered position, as recorded at a clean shutdown. */
     long seen = -1;
 
-    /** Selects messages by their {@linkplain DeliveryState#mark mark} and priority, and by whether that is exact. */
+    /**
+     * Selects messages by their {@linkplain DeliveryState#mark mark}, their priority, and whether that priority is
+     * exact.
+     */
     @FunctionalInterface
     interface Filter {
         boolean selects(int mark, int priority, boolean isExact);
@@ -51,11 +58,11 @@ public final class QueueIndex {
     /** Called with each message. */
     @FunctionalInterface
     public interface Visitor {
-        /** Whether to go on. */
+        /** Returns whether to continue. */
         boolean visit(long position, long place, int size, int bodyBytes);
     }
 
-    /** Told where a message was before it is put elsewhere, and which size its record had there. */
+    /** Receives the previous location and record size of a message that is moved. */
     @FunctionalInterface
     interface Replaced {
         void replaced(long place, int size);
@@ -75,7 +82,7 @@ public final class QueueIndex {
         return messages[0];
     }
 
-    /** How many messages its blocks have memory for. */
+    /** The number of slots that the blocks have allocated. */
     long capacity() {
         return blocks.values().stream().mapToLong(IndexBlock::capacity).sum();
     }
@@ -93,7 +100,7 @@ public final class QueueIndex {
         return Objects.requireNonNull(block(position));
     }
 
-    /** Puts a message there, or moves it; true if the position was free. */
+    /** Adds or moves a message. Returns true if the position was free. */
     boolean put(long position, long place, int size, int body, Replaced replaced) {
         IndexBlock block = block(position);
         if (block == null) {
@@ -111,7 +118,7 @@ public final class QueueIndex {
         return true;
     }
 
-    /** The block before is probably complete, and tells how dense the new one will be. */
+    /** Sizes the new block by the previous one, which is probably complete and similarly dense. */
     private IndexBlock addBlock(long base) {
         IndexBlock before = blocks.get(base - IndexBlock.POSITIONS);
         IndexBlock block = new IndexBlock(base, before == null ? 0 : before.slots());
@@ -122,7 +129,6 @@ public final class QueueIndex {
         return block;
     }
 
-    /** Takes a message out. */
     void remove(long position) {
         IndexBlock block = block(position);
         int slot = block == null ? IndexBlock.NO_SLOT : block.find(position);
@@ -168,36 +174,36 @@ public final class QueueIndex {
         return block == null || slot == IndexBlock.NO_SLOT ? NOWHERE : block.place(slot);
     }
 
-    /** Size of a message's record, which must be there. */
+    /** The record size of an existing message. */
     int size(long position) {
         IndexBlock block = holding(position);
         return block.size(block.find(position));
     }
 
-    /** Size of a message's body, which must be there. */
+    /** The body size of an existing message. */
     int bodyBytes(long position) {
         IndexBlock block = holding(position);
         return block.bodyBytes(block.find(position));
     }
 
-    /** The bucket of a message, which must be there. */
+    /** The bucket of an existing message. */
     int bucket(long position) {
         IndexBlock block = holding(position);
         return block.bucket(block.find(position));
     }
 
-    /** Sets the bucket of a message, which must be there. */
+    /** Sets the bucket of an existing message. */
     void setBucket(long position, int bucket) {
         IndexBlock block = holding(position);
         block.setBucket(block.find(position), bucket);
     }
 
-    /** Visits messages in the order of their positions, from one on. The visitor must not change anything. */
+    /** Visits the messages in order, from a position on. The visitor must not change the index. */
     public void visit(long from, Visitor visitor) {
         visit(from, (mark, priority, isExact) -> true, visitor);
     }
 
-    /** The same, of those that a filter selects. */
+    /** Visits the messages that match a filter in order, from a position on. */
     public void visit(long from, Filter filter, Visitor visitor) {
         visitSlots(
                 from,
@@ -214,7 +220,10 @@ public final class QueueIndex {
         }
     }
 
-    /** Takes the state from the record of a message that a start has found. A high mark implies the lowest high priority. */
+    /**
+     * Sets the state of a recovered message from its record. A high mark implies the lowest priority that counts as
+     * high.
+     */
     void found(long position, int fate, int bucket) {
         IndexBlock block = holding(position);
         int slot = block.find(position);
@@ -227,9 +236,9 @@ public final class QueueIndex {
     }
 
     /**
-     * Takes the state of a message that was just written.
+     * Sets the state of a message that was just written.
      *
-     * @param isNew false: it replaces a message and keeps that one's priority, by which its queue has sorted it
+     * @param isNew false if it replaces a message; it then keeps the old priority, by which its queue has sorted it
      */
     void appended(Stored message, int fate, boolean isNew) {
         IndexBlock block = holding(message.position());
@@ -242,7 +251,7 @@ public final class QueueIndex {
         setState(message.position(), fate);
     }
 
-    /** Sets the delivery count and the death of a message, if it is there. */
+    /** Sets a message's delivery count and dead-letter reason, if the message exists. */
     void returned(long position, int fate) {
         if (place(position) != NOWHERE) {
             setState(position, DeliveryState.deliveries(fate) | (state(position) & DeliveryState.ANNOTATED));
@@ -265,7 +274,7 @@ public final class QueueIndex {
         }
     }
 
-    /** Sets the exact priority of a message that has been read, if it is still there. */
+    /** Sets the exact priority of a message that has been read, if the message still exists. */
     void prioritize(long position, int priority) {
         if (place(position) != NOWHERE) {
             IndexBlock block = holding(position);
@@ -284,9 +293,10 @@ public final class QueueIndex {
     }
 
     /**
-     * Adds its messages to a census, in order.
+     * Adds the queue's messages to a census, in order.
      *
-     * @param unwritten each counts instead of a written message at its position, and is removed unless it comes after all of those
+     * @param unwritten messages that take precedence over written ones at the same position; each is removed from the
+     *     map as it is counted, so only those after the last written message remain
      * @param unreadable positions that must not be part of a run
      */
     void count(Census census, NavigableMap<Long, Stored> unwritten, Set<Long> unreadable) {
@@ -321,7 +331,7 @@ public final class QueueIndex {
         });
     }
 
-    /** The {@link DeliveryState} of a message, which must be there, with its mark. */
+    /** The {@link DeliveryState} of an existing message, including its mark. */
     int deliveryCount(long position) {
         IndexBlock block = holding(position);
         return DeliveryState.withMark(state(position), block.mark(block.find(position)));

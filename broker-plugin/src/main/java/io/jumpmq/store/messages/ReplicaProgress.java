@@ -31,7 +31,7 @@ public final class ReplicaProgress {
         return all;
     }
 
-    /** The size of their records. */
+    /** The total size of the progress records. */
     long bytes() {
         return (long) entries.size() * SIZE;
     }
@@ -45,7 +45,7 @@ public final class ReplicaProgress {
         unwritten.add(queue);
     }
 
-    /** A start has found a record. */
+    /** Notes a progress record that recovery has found. */
     void found(long queue, Progress progress, long segment) {
         Entry entry = entry(queue);
         entry.progress = progress;
@@ -61,7 +61,7 @@ public final class ReplicaProgress {
         unwritten.remove(queue);
     }
 
-    /** Appends the unwritten records for which the log has room. */
+    /** Appends the unwritten records for which the log has space. */
     void write(SegmentWriter writer) throws IOException {
         if (unwritten.isEmpty()) {
             return;
@@ -81,7 +81,7 @@ public final class ReplicaProgress {
         }
     }
 
-    /** Writes the records again that are in the segments up to this one. */
+    /** Rewrites the records that are in this segment or an earlier one. */
     void carry(long lastSegment, SegmentWriter writer) throws IOException {
         entries.forEach((queue, entry) -> {
             if (entry.segment <= lastSegment) {

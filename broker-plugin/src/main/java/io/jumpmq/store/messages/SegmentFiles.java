@@ -14,17 +14,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the next segment's file ready, so that the writing thread need not wait for one; and does other chores with files. */
+/**
+ * Prepares the next segment's file in the background, so that the writing thread need not wait for it. It also runs the
+ * other background file operations, called chores.
+ */
 public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
     /** A discarded file is kept for reuse while the log needs a new file at least this often. */
     private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A file that is ready. */
+    /** A prepared file. */
     private record Ready(long number, Disk.File file, long size) {}
 
-    /** Something with files that may fail. */
+    /** A background file operation. */
     public interface Chore {
         void run() throws IOException;
     }
@@ -47,15 +50,15 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
     private volatile long usableBytes = Long.MAX_VALUE;
     private long checkedNanos;
 
-    /** For {@link #chores} alone. */
+    /** The chores that must run in order. Only the {@link #chores} thread uses this queue. */
     private final ArrayDeque<Chore> inOrder = new ArrayDeque<>();
 
     private boolean orderIsStuck;
 
     /**
-     * Files for segments.
+     * Creates the supply of segment files.
      *
-     * @param chores does one thing at a time
+     * @param chores runs one task at a time
      * @param failure receives a failed flush, the only error of a chore that is not retried
      * @param nanoTime as {@link System#nanoTime}
      */
@@ -99,7 +102,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** If not, it is being made, or there is no room for it yet. */
+    /** If no such file is ready, this starts preparing one, unless a preparation is already running. */
     @Override
     public boolean isReady(long size) {
         Ready next = ready;
@@ -110,7 +113,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         return fits;
     }
 
-    /** Begins to have files ready. */
+    /** Starts preparing files. */
     public void start() {
         started = true;
         measure();
@@ -139,7 +142,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         Ready before = ready;
         if (before == null || before.size < size) {
             long number = lastTaken + 1;
-            // A smaller one is there until this takes its place.
+            // A smaller prepared file stays available until this one replaces it.
             ready = new Ready(number, create(number, size), size);
             if (before != null) {
                 before.file.close();
@@ -158,7 +161,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             deleteDiscarded();
             usable = disk.usableBytes();
         }
-        if (usable < size) { // Not found out by filling what others need, too.
+        if (usable < size) { // Checks first, because a failed attempt would fill up space that others need.
             throw new NotWrittenException("messages/" + name, size, usable);
         }
         if (discarded != null) {
@@ -168,7 +171,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         return disk.create(name, size, Segment.head(number));
     }
 
-    /** Has something done in the background. */
+    /** Runs a chore in the background. */
     public void run(Chore chore) {
         chores.execute(() -> {
             try {
@@ -181,7 +184,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         });
     }
 
-    /** Has something done in the background after all that this was asked for before; what fails is tried again. */
+    /**
+     * Runs a chore in the background after all chores that were passed to this method earlier. A failed chore is
+     * retried.
+     */
     public void runInOrder(Chore chore) {
         chores.execute(() -> {
             inOrder.add(chore);
@@ -206,12 +212,12 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** Whether the disk had less than this left when it was last measured. Any thread. */
+    /** Whether the free disk space was below this limit at the last measurement. Thread-safe. */
     public boolean isLowOnDisk(long limitBytes) {
         return noRoom || usableBytes < limitBytes;
     }
 
-    /** Measures the free space now; if that fails, the last figure stays. Any thread. */
+    /** Measures the free space now, and keeps the last value if that fails. Thread-safe. */
     public void measure() {
         try {
             usableBytes = disk.usableBytes();
@@ -220,7 +226,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** Deletes a file that is not worth keeping, measures the free space and retries what failed: in the background, every so often. */
+    /**
+     * At most once per interval, starts background work: retries failed chores, deletes a discarded file that is not
+     * worth keeping, and measures the free space.
+     */
     public void check(long everyMillis, boolean needsRoom) {
         long now = nanoTime.getAsLong();
         if (checkedNanos == 0 || now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
@@ -231,7 +240,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             }
             chores.execute(this::measure);
             if (noRoom && !preparing) {
-                prepareNext(segmentBytes); // Nobody may ask for it: publishers wait.
+                prepareNext(segmentBytes); // Publishers are blocked, so no write would request the file.
             }
         }
     }

@@ -18,8 +18,8 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 
 /**
- * Finds what the files of the message log hold, and fills a log with it. Changes nothing before {@link #settle}: a start and
- * an inspection see the same.
+ * Reads the files of the message log and rebuilds its index. No file changes before {@link #settle}, so a start and an
+ * inspection see the same state.
  */
 public final class SegmentRecovery {
     private static final int COPY_BYTES = 1 << 20;
@@ -30,7 +30,7 @@ public final class SegmentRecovery {
     private final MessageSegments log;
     private final List<Segment> found = new ArrayList<>();
 
-    /** Files that were only made ready, or not deleted in time. */
+    /** Obsolete files: prepared but never used, or discarded but not yet deleted. */
     private final List<String> unused = new ArrayList<>();
 
     private final List<String> unreadSummaries = new ArrayList<>();
@@ -51,7 +51,7 @@ public final class SegmentRecovery {
     /**
      * Reads the files into a new log.
      *
-     * @param damage told of what is wrong with them
+     * @param damage receives each problem that is found
      */
     public static SegmentRecovery read(
             Disk disk, MessageSegments.Supply supply, long segmentBytes, DamageHandler damage) throws IOException {
@@ -64,17 +64,17 @@ public final class SegmentRecovery {
         return log;
     }
 
-    /** Whether there is nothing of a log. */
+    /** Whether no message log exists yet. */
     public boolean isNew() {
         return isNew;
     }
 
-    /** Up to where messages have been flushed, and their queues before them. */
+    /** How far the messages are flushed. The declarations of their queues were flushed before them. */
     public Watermark flushed() {
         return flushed;
     }
 
-    /** Whether a segment has been read whole: it has no summary, or none that is whole. */
+    /** Whether recovery read the whole segment, because it is the last one or has no valid summary. */
     public boolean wasRead(Segment segment) {
         return unreadSummaries.contains(segment.file.name());
     }
@@ -127,7 +127,7 @@ public final class SegmentRecovery {
         for (long number : LongStream.rangeClosed(first, last).toArray()) {
             String name = Segment.name(number);
             if (!names.contains(name)) {
-                if (number < last || number <= flushed.number()) { // Else a start was cut short that began it anew.
+                if (number < last || number <= flushed.number()) { // Otherwise it held no flushed data.
                     long end = Math.max(toldEnd(number), flushed.endIn(number));
                     damage.found(name, 0, "the file is missing; it held data from offset 0 to " + end);
                 }
@@ -139,7 +139,10 @@ public final class SegmentRecovery {
         }
     }
 
-    /** Each but the first tells where the one before it ends. What was only begun, and not flushed, is not used. */
+    /**
+     * Finds each segment's end in the first record of the next one. A last segment that was begun but never flushed is
+     * dropped.
+     */
     private void findEnds() throws IOException {
         for (int i = found.size() - 1; i >= 0; i--) {
             Segment segment = found.get(i);
@@ -182,7 +185,7 @@ public final class SegmentRecovery {
         before.endsAt(end);
     }
 
-    /** Where a segment ends, as the next one tells; 0 when that does not. */
+    /** A segment's end according to the next segment; 0 if that does not record it. */
     private long toldEnd(long number) throws IOException {
         String next = Segment.name(number + 1);
         if (!names.contains(next)) {
@@ -225,7 +228,8 @@ public final class SegmentRecovery {
         } catch (BufferUnderflowException e) {
             damage.found(name, 0, "invalid segment summary; it is safe to delete this file");
         }
-        segment.summary.take(); // Filling has made it once more, which would double what a backlog takes.
+        segment.summary
+                .take(); // Filling has rebuilt the summary in memory, which would double the memory of a backlog.
         return true;
     }
 
@@ -263,8 +267,8 @@ public final class SegmentRecovery {
     }
 
     /**
-     * Gets the files ready to be gone on with: what is of no use is deleted, an end that was cut short is cut off. A new log
-     * gets its first files.
+     * Prepares the files for writing: deletes the obsolete ones and cuts off a torn end. A new log gets its first
+     * files.
      */
     void settle() throws IOException {
         adopt();
@@ -284,8 +288,9 @@ public final class SegmentRecovery {
     }
 
     /**
-     * Makes the records behind the watermark durable, in a last segment that is not damaged. A flush alone would not: after a failed
-     * flush, Linux keeps the unwritten pages in its cache as if they were clean. So they are written again.
+     * Makes the records after the watermark durable, in a last segment that is not damaged. They are written again,
+     * because a flush alone is not enough: after a failed flush, Linux keeps the unwritten pages in its cache as if
+     * they were clean.
      */
     public void flushTail() throws IOException {
         Segment last = found.get(found.size() - 1);
@@ -299,7 +304,10 @@ public final class SegmentRecovery {
         requireTail(last, end);
     }
 
-    /** The cache may have dropped such pages between the first read and the copy. */
+    /**
+     * Checks that the records are still valid, because the cache may have dropped such pages between the first read and
+     * the copy.
+     */
     private void requireTail(Segment last, long end) throws IOException {
         SegmentScan scan = new SegmentScan(last.file, last.number, tailStart, end);
         while (scan.nextOffset() < end) {
@@ -320,14 +328,14 @@ public final class SegmentRecovery {
         }
     }
 
-    /** Closes the files; for who does not go on. */
+    /** Closes the files, for a caller that does not start the log. */
     public void close() throws IOException {
         for (Segment segment : found) {
             segment.file.close();
         }
     }
 
-    /** Puts what records tell into the index. */
+    /** Applies records, or the steps of a summary, to the index. */
     private final class Filling implements SegmentSummary.Reader {
         private final Segment segment;
 

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a restart has to know of a sealed segment, in a small file beside it, so that it need not be read. Made anew from
- * the segment when it is missing or not whole. Steps in the order of the records, then the segment's number and end, and a
- * CRC-32C.
+ * A small file beside a sealed segment that lets a restart rebuild the index without reading the segment. A missing or
+ * corrupt summary is rebuilt from the segment. The file has one step per record, then the segment's number and end, and
+ * a CRC-32C.
  */
 public final class SegmentSummary {
     public static final String SUFFIX = ".sum";
 
-    /** Told of each step, in order. */
+    /** Receives each step, in order. */
     interface Reader {
         void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket);
 
@@ -58,7 +58,9 @@ public final class SegmentSummary {
         out.put(withBucket(deliveries, bucket));
     }
 
-    /** Puts the bucket plus one above a field of 32 bits, so that it costs nothing where there is none. */
+    /**
+     * Stores the bucket plus one above a 32-bit field, so that the varint is no longer for a message without a bucket.
+     */
     private static long withBucket(int field, int bucket) {
         return Integer.toUnsignedLong(field) | (bucket + 1L) << Integer.SIZE;
     }
@@ -105,7 +107,7 @@ public final class SegmentSummary {
         return out.putInt(Records.checksum(out)).flip();
     }
 
-    /** Whether a file's content is whole and about this segment up to this end. */
+    /** Whether a summary is intact and describes this segment with this end. */
     static boolean isWhole(ByteBuffer in, long number, long end) {
         int length = in.limit();
         if (length < TRAILER) {
@@ -120,7 +122,10 @@ public final class SegmentSummary {
     /** A message that a segment held when it was sealed. */
     public record Message(long queue, long position, long offset) {}
 
-    /** What a segment held when it was sealed; nothing when the file's content is not whole or not about it. */
+    /**
+     * The messages that a segment held when it was sealed; empty if the summary is corrupt or describes another
+     * segment.
+     */
     public static Collection<Message> messages(ByteBuffer in, long number) {
         if (in.limit() < TRAILER || !isWhole(in, number, in.getLong(in.limit() - TRAILER + Long.BYTES))) {
             return List.of();
@@ -140,12 +145,12 @@ public final class SegmentSummary {
 
             @Override
             public void table(long queue, long offset, int size) {
-                // It is not a message.
+                // Only messages are collected.
             }
 
             @Override
             public void progress(long queue, Progress progress) {
-                // It is not a message.
+                // Only messages are collected.
             }
 
             @Override
@@ -167,13 +172,13 @@ public final class SegmentSummary {
 
             @Override
             public void returned(long queue, long position, int deliveryCount) {
-                // It is there as before.
+                // A requeued message is still in the segment.
             }
         });
         return messages.values();
     }
 
-    /** Reads the steps of a file that {@linkplain #isWhole is whole}. */
+    /** Reads the steps of a summary that {@linkplain #isWhole is intact}. */
     static void read(ByteBuffer file, Reader reader) {
         ByteBuffer in = file.duplicate().limit(file.limit() - TRAILER);
         while (in.hasRemaining()) {

@@ -9,32 +9,32 @@ import java.util.Collection;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The segments of a log that count, the oldest first. Once it has begun, each change is noted in the manifest. */
+/** The current segments of a log, oldest first. After {@link #begin}, each change is recorded in the manifest. */
 public final class SegmentTable {
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
     private final ArrayDeque<Segment> sealed = new ArrayDeque<>();
     private @Nullable DualSlotFile manifest;
     private long diskBytes;
 
-    /** For recovery: a segment is there. */
+    /** Adds a segment that recovery has found. */
     void found(Segment segment) {
         segments.put(segment.number, segment);
     }
 
-    /** From now on, what changes is noted. */
+    /** Starts recording changes in the manifest. */
     void begin(DualSlotFile openManifest) {
         manifest = openManifest;
         segments.values().forEach(segment -> diskBytes += segment.capacity());
     }
 
-    /** A new segment, the newest from now on. */
+    /** Adds a new segment as the newest. */
     void add(Segment segment) throws IOException {
         diskBytes += segment.capacity();
         segments.put(segment.number, segment);
         note();
     }
 
-    /** The oldest segment counts no more. */
+    /** Removes the oldest segment from the log. */
     void remove(Segment oldest) throws IOException {
         segments.remove(oldest.number);
         diskBytes -= oldest.capacity();
@@ -47,12 +47,12 @@ public final class SegmentTable {
         }
     }
 
-    /** A segment is full, and its summary is to be written. */
+    /** Queues a full segment for the writing of its summary. */
     void addSealed(Segment segment) {
         sealed.add(segment);
     }
 
-    /** A segment that was sealed and whose summary is not on disk yet; null when there is none. */
+    /** The next sealed segment whose summary is not written yet; null if there is none. */
     public @Nullable Segment nextSealed() {
         return sealed.poll();
     }
@@ -65,22 +65,22 @@ public final class SegmentTable {
         return segments.firstEntry().getValue();
     }
 
-    /** The last one; null: there is none. */
+    /** The newest segment; null if there is none. */
     public @Nullable Segment newest() {
         return segments.isEmpty() ? null : segments.lastEntry().getValue();
     }
 
-    /** All, the oldest first. */
+    /** All segments, oldest first. */
     public Collection<Segment> all() {
         return segments.values();
     }
 
-    /** How many there are. Any thread; a moment old. */
+    /** The number of segments. Any thread may read it, and may get a slightly stale value. */
     public int count() {
         return segments.size();
     }
 
-    /** Bytes of all. Any thread; a moment old. */
+    /** The total size of the segments. Any thread may read it, and may get a slightly stale value. */
     public long diskBytes() {
         return diskBytes;
     }

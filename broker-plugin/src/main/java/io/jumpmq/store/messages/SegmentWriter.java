@@ -9,14 +9,20 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Appends records to the newest segment, and goes on in another when it is full. */
+/** Appends records to the newest segment, and starts a new segment when that is full. */
 final class SegmentWriter {
-    /** For records that are not messages, so that deletions find room when messages do not. */
+    /**
+     * The most space in a segment that is reserved for records other than messages, so that deletions fit when messages
+     * do not.
+     */
     private static final int MAX_RESERVE = 1 << 20;
 
     private static final int RESERVED_SHARE = 16;
 
-    /** Ranges must be written before their segments go, or a crash could keep a part of one. So they have a reserve of their own. */
+    /**
+     * A range deletion must be written before its segments are deleted, or a crash could keep a part of the range. So
+     * the last quarter of the reserve is kept for range deletions.
+     */
     private static final int RANGE_SHARE = 4;
 
     private static final int BUFFER = 256 << 10;
@@ -32,13 +38,13 @@ final class SegmentWriter {
     private Segment active;
     private ByteBuffer buffer;
 
-    /** Where the record begins in the buffer that is being put together. */
+    /** The buffer offset of the record that is being built. */
     private int start;
 
     private long written = Segment.HEAD_BYTES;
     private boolean stopped;
 
-    /** Takes a file for the next segment; {@link #begin} has to follow. */
+    /** Takes a file for the next segment. The caller must then call {@link #begin}. */
     SegmentWriter(Supply supply, long segmentBytes, SegmentTable segments) throws IOException {
         this.supply = supply;
         this.segmentBytes = segmentBytes;
@@ -50,7 +56,7 @@ final class SegmentWriter {
         this.active = new Segment(number, supply.take(number, segmentBytes));
     }
 
-    /** From here on its segment counts. */
+    /** Adds the writer's first segment to the log. */
     void begin() throws IOException {
         Segment before = segments.newest();
         segments.add(active);
@@ -72,7 +78,7 @@ final class SegmentWriter {
         return active;
     }
 
-    /** The broker stops: what little is to be written still may take what room the disk has. */
+    /** Begins the shutdown, during which the few remaining records may use any free disk space. */
     void stop() {
         stopped = true;
     }
@@ -81,12 +87,15 @@ final class SegmentWriter {
         return stopped;
     }
 
-    /** Whether a message of this size can be appended now, whatever room the disk has. */
+    /** Whether a message of this size fits into space that is already allocated. */
     boolean hasRoom(int size) {
         return active.end() + size + reserved <= active.capacity() || supply.isReady(fileBytes(size + reserved));
     }
 
-    /** Whether a record that is no message can be written now. Such a one must not have the disk looked for room. */
+    /**
+     * Whether a record other than a message fits into space that is already allocated. Such a record must not depend on
+     * a new allocation.
+     */
     boolean hasRoomForNote(int size) {
         return fits(size + reserved / RANGE_SHARE) || hasNextFile(size);
     }
@@ -100,27 +109,33 @@ final class SegmentWriter {
         return stopped || supply.isReady(fileBytes(size));
     }
 
-    /** Whether the segment has room for so much. */
+    /** Whether this many bytes fit into the active segment. */
     boolean fits(int size) {
         return active.end() + size <= active.capacity();
     }
 
-    /** Size of a new file that takes so much. */
+    /** The size of a new segment file that can hold this many bytes. */
     private long fileBytes(int needed) {
         return Math.max(segmentBytes, needed + 2L * Segment.HEAD_BYTES + reserved);
     }
 
-    /** Begins a message's record, in a new segment if need be: what it says is to be put, then {@link #endRecord} called. */
+    /**
+     * Begins a message's record, in a new segment if necessary. The caller writes the payload and then calls {@link
+     * #endRecord}.
+     */
     ByteBuffer beginMessage(int size) throws IOException {
         return beginMessage(size, 0);
     }
 
-    /** As {@link #beginMessage(int)}, for a record whose body is passed to {@link #endRecord(byte[])} and not put. */
+    /**
+     * As {@link #beginMessage(int)}, for a record whose body is passed to {@link #endRecord(byte[])} instead of being
+     * written to the buffer.
+     */
     ByteBuffer beginMessage(int size, int bodyBytes) throws IOException {
         return beginRecord(size + reserved, size - bodyBytes);
     }
 
-    /** As {@link #beginMessage}, for what is no message. */
+    /** As {@link #beginMessage}, for a record other than a message. */
     ByteBuffer beginNote(int size) throws IOException {
         return beginRecord(size, size);
     }
@@ -173,7 +188,9 @@ final class SegmentWriter {
         buffer.put(bytes, from, length - from);
     }
 
-    /** Goes on in a new segment. The old one is flushed first: only the last may end in the middle of a record. */
+    /**
+     * Switches to a new segment. The old one is flushed first, because only the last segment may end within a record.
+     */
     private void roll(int needed) throws IOException {
         long number = active.number + 1;
         Disk.File file = supply.take(number, fileBytes(needed));
@@ -187,9 +204,9 @@ final class SegmentWriter {
     }
 
     /**
-     * Writes the records out.
+     * Writes the buffered records to the file.
      *
-     * @return what has to be flushed for them to be durable; null when there are none
+     * @return the commit to flush for durability; null if there were no records
      */
     @Nullable Commit write() throws IOException {
         if (buffer.position() == 0) {
@@ -199,7 +216,7 @@ final class SegmentWriter {
         return end();
     }
 
-    /** Its end as it is now. */
+    /** The current end of the log. */
     Commit end() {
         return new Commit(active, active.end());
     }

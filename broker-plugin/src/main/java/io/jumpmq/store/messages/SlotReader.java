@@ -14,11 +14,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads messages back. Those that lie close together come with one access to the disk; where that fails, each is tried by
- * itself. One thread at a time.
+ * Reads stored messages. Messages that are close together are fetched with one disk read; if that fails, each is read
+ * separately. Not thread-safe.
  */
 public final class SlotReader {
-    /** What is read though nobody asked for it, rather than reading twice. */
+    /** The largest gap between two messages that is read too, to avoid a second read. */
     private static final int GAP = 32 << 10;
 
     /** One read fits the processor's cache, from which its records are then checked and copied. */
@@ -29,18 +29,19 @@ public final class SlotReader {
 
     private final Records records = new Records();
     private final Map<Integer, MessageFormat> formats;
-    private ByteBuffer window = ByteBuffer.allocate(0); // Most brokers never read back.
+    private ByteBuffer window =
+            ByteBuffer.allocate(0); // Allocated lazily, because most brokers never read a message back.
 
-    /** Reads messages of these formats, and state records; others cannot be read. */
+    /** Creates a reader for state records and messages in these formats. Other messages count as unreadable. */
     public SlotReader(List<MessageFormat> formats) {
         this.formats = Stream.concat(formats.stream(), Stream.of(StateFormat.INSTANCE))
                 .collect(Collectors.toUnmodifiableMap(MessageFormat::number, format -> format));
     }
 
-    /** What was read, and what could not be. */
+    /** The messages that were read, and the slots that were unreadable. */
     public record Read(List<Stored> messages, List<Slot> damaged) {}
 
-    /** Reads what is in these slots. */
+    /** Reads the messages in these slots. */
     public Read read(List<Slot> slots) {
         Read read = new Read(new ArrayList<>(slots.size()), new ArrayList<>());
         int from = 0;
@@ -56,7 +57,7 @@ public final class SlotReader {
         return read;
     }
 
-    /** The end of a run of slots that one read gets. */
+    /** The end of the run of slots that one disk read covers. */
     private static int together(List<Slot> slots, int from) {
         Slot first = slots.get(from);
         long end = first.offset() + first.size();

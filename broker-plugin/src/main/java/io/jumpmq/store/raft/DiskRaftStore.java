@@ -34,15 +34,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's part in agreeing with others: its vote, the log and the snapshot in front of it, all in one file. A new snapshot begins the next
- * file, with what still counts. Called by the engine, on its thread.
+ * A node's Raft state in one file: its vote, its snapshot and the log entries after it. Each new snapshot begins a new
+ * file with the state that is still needed. The Raft engine calls this class on its own thread.
  *
- * <p>A call that fails ends the node.
+ * <p>A failed call shuts the node down.
  */
 public final class DiskRaftStore implements RaftStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
-    /** Size of a record that tells what had been flushed. */
+    /** The size of a {@code FLUSHED} record. */
     private static final int MARK_SIZE = Records.size(2);
 
     private final Disk disk;
@@ -54,33 +54,39 @@ public final class DiskRaftStore implements RaftStore {
     private final DualSlotFile watermark;
     private final RestoreMark restoreMark;
 
-    /** The last payload of each kind of which only that counts, by type. */
+    /** The last payload of each record type for which only the last one counts. */
     private final TreeMap<Byte, byte[]> latest;
 
-    /** Those that follow the snapshot: the engine's own. */
+    /** The entries after the snapshot. The engine holds the same objects. */
     private final TreeMap<Long, LogEntry> entries = new TreeMap<>();
 
-    /** Parts of snapshots that are not flushed yet, by index and number. */
+    /** The parts of snapshots that are not flushed yet, by log index and part number. */
     private final TreeMap<Long, TreeMap<Integer, SnapshotChunk>> parts = new TreeMap<>();
 
     private long snapshotIndex;
 
     private RaftLogFile log;
 
-    /** For the next snapshot, so that a full disk does not keep it from being written; null: there is no room for it. */
+    /**
+     * A preallocated file for the next snapshot, so that a full disk cannot prevent it; null if there was no space for
+     * the file.
+     */
     private @Nullable RaftLogFile spare;
 
     private long flushedEnd;
     private long toldFlushed;
 
     /**
-     * A store that goes on.
+     * An opened store and its recovered state.
      *
-     * @param restored empty: the node has not taken part yet
+     * @param restored empty if the node has not been in a Raft group yet
      */
     public record Opened(DiskRaftStore store, Optional<RestoredRaftState> restored) {}
 
-    /** Goes on from what was found, in a new file: what was written behind its end is never met again. */
+    /**
+     * Continues from the recovered state in a new file, so that data after the old file's last valid record is never
+     * read again.
+     */
     private DiskRaftStore(
             Disk disk,
             DirectoryGuard guard,
@@ -108,11 +114,11 @@ public final class DiskRaftStore implements RaftStore {
     }
 
     /**
-     * Opens it.
+     * Opens the store.
      *
-     * @param owner the node whose log it is
-     * @param reserve what is kept free behind the last record, in bytes: votes and the like are never refused for want of room
-     * @throws NotWrittenException when the disk has no room for it
+     * @param owner the node that the log belongs to
+     * @param reserve the bytes kept free after the last record, so that a vote can be written on a full disk
+     * @throws NotWrittenException if the disk is too full to create the file
      */
     public static Opened open(
             Disk disk,
@@ -175,7 +181,7 @@ public final class DiskRaftStore implements RaftStore {
                 .build();
     }
 
-    /** Whether the node has a vote is in the snapshot as well, and the engine cannot start when that says something else. */
+    /** Takes the node's voting status from the snapshot, because the engine cannot start if the two disagree. */
     private static RaftEndpointPersistentState participant(
             RaftEndpointPersistentState written, @Nullable SnapshotEntry snapshot) {
         if (snapshot == null) {
@@ -193,7 +199,10 @@ public final class DiskRaftStore implements RaftStore {
         return restoreMark.isSet();
     }
 
-    /** The log has all that the copy lacked. If the disk is full, the mark stays, and the next start is guarded again. */
+    /**
+     * Clears the backup mark once the log has caught up. If the disk is full, the mark stays, and the next start treats
+     * the log as a copy again.
+     */
     public void caughtUp() {
         try {
             restoreMark.clear();
@@ -204,7 +213,7 @@ public final class DiskRaftStore implements RaftStore {
         }
     }
 
-    /** Whether entries of so many bytes may be appended, and votes and a snapshot will still find room. */
+    /** Whether entries of this size can be appended and still leave space for votes and a snapshot. */
     public boolean hasRoom(long bytes) {
         try {
             long wanted = log.end() + bytes + reserve;
@@ -216,13 +225,13 @@ public final class DiskRaftStore implements RaftStore {
         }
     }
 
-    /** As much in the file after this one: a snapshot takes hardly more than the entries that led to it. */
+    /** Grows both the log and the spare file, because a snapshot is hardly larger than the entries that it replaces. */
     private boolean makeRoom(long size) throws IOException {
         makeSpare();
         return spare != null && spare.grow(size) && log.grow(size);
     }
 
-    /** With room for as much as there is now; it grows with the log. */
+    /** Creates a spare file that is large enough for the current log. It then grows with the log. */
     private RaftLogFile createSpare() throws IOException {
         return new RaftLogFile(disk, log.number + 1, log.end() + 2 * reserve);
     }
@@ -232,12 +241,12 @@ public final class DiskRaftStore implements RaftStore {
             try {
                 spare = createSpare();
             } catch (NotWrittenException e) {
-                spare = null; // Asked for again before anything is added.
+                spare = null; // Retried before the next entry is added.
             }
         }
     }
 
-    // What the engine asks.
+    // The calls of the Raft engine.
 
     @Override
     public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState endpoint) throws IOException {
@@ -257,7 +266,10 @@ public final class DiskRaftStore implements RaftStore {
         put(Records.payload(Records.VOTE, serializer.raftTermPersistentState().serialize(term), term.getTerm()));
     }
 
-    /** Records what takes the place of what was there, for good: no damage may look like an end that was cut short. */
+    /**
+     * Durably replaces the record of one type, such as the vote. The watermark is flushed too, so that damage to the
+     * record cannot look like a torn write.
+     */
     private void put(byte[] payload) throws IOException {
         run(() -> {
             latest.put(payload[0], payload);
@@ -300,11 +312,11 @@ public final class DiskRaftStore implements RaftStore {
         });
     }
 
-    /** Nothing: entries go with the file in which they were, when there is a snapshot of what they led to. */
+    /** Does nothing: old entries are deleted with their file once a snapshot replaces them. */
     @Override
     public void truncateLogEntriesUntil(long index) {}
 
-    /** Nothing is written before the snapshot is whole: half of it would be of no use to a start. */
+    /** Keeps the part in memory until the snapshot is complete, because a start cannot use a partial snapshot. */
     @Override
     public void persistSnapshotChunk(SnapshotChunk part) {
         if (part.getIndex() > snapshotIndex) {
@@ -329,7 +341,7 @@ public final class DiskRaftStore implements RaftStore {
         });
     }
 
-    // How it is written.
+    // Writing.
 
     private interface Step {
         void run() throws IOException;
@@ -347,7 +359,7 @@ public final class DiskRaftStore implements RaftStore {
 
     private void append(List<byte[]> payloads) throws IOException {
         List<byte[]> records = new ArrayList<>(payloads);
-        if (flushedEnd > toldFlushed + MARK_SIZE) { // More than the record that told of it the last time.
+        if (flushedEnd > toldFlushed + MARK_SIZE) { // More than the last FLUSHED record has been flushed.
             toldFlushed = flushedEnd;
             records.add(0, Records.payload(Records.FLUSHED, log.number, flushedEnd));
         }
@@ -358,10 +370,10 @@ public final class DiskRaftStore implements RaftStore {
         log.flush();
         flushedEnd = log.end();
         watermark.write(log.number, flushedEnd);
-        guard.check(); // What was flushed into a directory that is gone is not durable.
+        guard.check(); // Data flushed into a deleted directory is not durable.
     }
 
-    /** The last one of which all parts are there; empty: there is none. */
+    /** The parts of the latest complete snapshot; empty if there is none. */
     private Collection<SnapshotChunk> wholeSnapshot() {
         for (TreeMap<Integer, SnapshotChunk> of : parts.descendingMap().values()) {
             if (of.size() == of.firstEntry().getValue().getSnapshotChunkCount()) {
@@ -371,7 +383,7 @@ public final class DiskRaftStore implements RaftStore {
         return List.of();
     }
 
-    /** Goes on behind a new snapshot. */
+    /** Switches to a new file that begins with this snapshot. */
     private void takeUp(Collection<SnapshotChunk> snapshot) throws IOException {
         SnapshotChunk first = snapshot.iterator().next();
         snapshotIndex = first.getIndex();
@@ -394,7 +406,7 @@ public final class DiskRaftStore implements RaftStore {
         makeSpare();
     }
 
-    /** Writes what still counts to an empty file, which takes the place of the one before. */
+    /** Writes the state that is still needed to an empty file, which replaces the previous one. */
     private void begin(Collection<SnapshotChunk> snapshot) throws IOException {
         for (byte[] payload : latest.values()) {
             log.append(List.of(payload));
@@ -420,7 +432,7 @@ public final class DiskRaftStore implements RaftStore {
         }
     }
 
-    /** Writes nothing more. */
+    /** Closes the files without writing. */
     public void close() throws IOException {
         manifest.close();
         watermark.close();

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * One generation of the consensus log. Behind its last record are zeros, so that the disk has given the room: what may not fail for want
- * of it, such as a vote, always finds some.
+ * One generation of the Raft log. The file is preallocated with zeros after its last record, so that a write that must
+ * not fail, such as a vote, succeeds on a full disk.
  */
 final class RaftLogFile implements AutoCloseable {
 
@@ -20,7 +20,7 @@ final class RaftLogFile implements AutoCloseable {
     private long end = Segment.HEAD_BYTES;
     private long allocated;
 
-    /** Creates an empty file of this size; {@link NotWrittenException} when the disk is full. */
+    /** Creates an empty file of this size. Throws {@link NotWrittenException} if the disk is full. */
     RaftLogFile(Disk disk, long number, long size) throws IOException {
         this.disk = disk;
         this.number = number;
@@ -28,20 +28,20 @@ final class RaftLogFile implements AutoCloseable {
         this.allocated = size;
     }
 
-    /** Where the next record goes. */
+    /** The offset of the next record. */
     long end() {
         return end;
     }
 
-    /** Size of the file. */
+    /** The file's size. */
     long allocated() {
         return allocated;
     }
 
     /**
-     * Makes the file as long as this, if it is shorter.
+     * Extends the file to this size, if it is shorter.
      *
-     * @return false: the disk has no room for it
+     * @return false if the disk is full
      */
     boolean grow(long size) throws IOException {
         if (size - allocated > disk.usableBytes()) {

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what the files of the consensus log hold; changes nothing. */
+/** Reads the files of the Raft log without changing them. */
 public final class RaftRecovery {
-    /** Why a log that has lost something is of no use, and what to do. */
+    /** Explains why a Raft log that has lost data is unsafe to use, and what the operator can do. */
     public static final String UNSAFE =
             ". The node could vote twice in a term or lose committed entries. A repair turns it into a new standalone"
                     + " node that keeps its queues and messages; then remove the old node with 'jumpmq cluster forget'";
@@ -27,20 +27,20 @@ public final class RaftRecovery {
     private final DamageHandler damage;
     private final Found found = new Found();
 
-    /** What was found, in the engine's own encoding. */
+    /** The recovered state, in the engine's own encoding. */
     public static final class Found {
         long generation;
 
-        /** The last payload of each kind of which only that counts, by type. */
+        /** The last payload of each record type for which only the last one counts. */
         final TreeMap<Byte, byte[]> latest = new TreeMap<>();
 
-        /** Log index of the snapshot; 0: there is none. */
+        /** The snapshot's log index; 0 if there is no snapshot. */
         long snapshotIndex;
 
         /** The parts of the snapshot. */
         final List<byte[]> snapshot = new ArrayList<>();
 
-        /** Those that follow the snapshot. */
+        /** The entries after the snapshot. */
         final TreeMap<Long, byte[]> entries = new TreeMap<>();
 
         /** 0 if nothing was recorded yet. */
@@ -53,7 +53,7 @@ public final class RaftRecovery {
             return generation == 0;
         }
 
-        /** Whose log it is; null: nobody knows. */
+        /** The node that the log belongs to; null if it is unknown. */
         public @Nullable NodeId owner() {
             byte[] payload = latest.get(Records.OWNER);
             if (payload == null) {
@@ -63,7 +63,7 @@ public final class RaftRecovery {
             return NodeId.of(in.getLong(1), in.getLong(1 + Long.BYTES));
         }
 
-        /** What the engine wrote last of a kind; null: nothing. */
+        /** The last payload of this type; null if there is none. */
         byte @Nullable [] latest(byte type) {
             byte[] payload = latest.get(type);
             return payload == null
@@ -84,7 +84,7 @@ public final class RaftRecovery {
     /**
      * Reads the files.
      *
-     * @param damage told of what is wrong with them
+     * @param damage receives each problem that is found
      */
     public static Found read(Disk disk, DamageHandler damage) throws IOException {
         RaftRecovery recovery = new RaftRecovery(disk, damage);
@@ -123,7 +123,7 @@ public final class RaftRecovery {
     /**
      * Reads a file's records.
      *
-     * @param end it has records up to there at least
+     * @param end the offset up to which the file must have valid records
      */
     private void read(Disk.File file, long end) throws IOException {
         SegmentScan scan = new SegmentScan(file, found.generation, Segment.HEAD_BYTES, file.size());
@@ -138,7 +138,7 @@ public final class RaftRecovery {
         }
     }
 
-    /** Takes a record; false: it makes no sense where it is. */
+    /** Applies a record. Returns false if it is invalid at this point of the log. */
     private boolean isTaken(ByteBuffer payload) {
         byte type = payload.get(0);
         if (payload.limit() < Records.minLength(payload, 0) || (found.latest.isEmpty() && type != Records.OWNER)) {
@@ -160,7 +160,7 @@ public final class RaftRecovery {
         };
     }
 
-    /** A snapshot lies in front of what follows it, its parts in their order. */
+    /** Whether a snapshot part is in sequence: the parts must be in order, and must precede all entries. */
     private boolean isNextPart(ByteBuffer in) {
         long index = in.getLong();
         in.getLong();

@@ -5,7 +5,10 @@ import io.jumpmq.store.disk.MarkFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A file that says that the Raft log is a copy and may lack later entries and votes, until the node has caught up. */
+/**
+ * A marker file that says that the Raft log is a copy and may lack later entries and votes. It stays until the node has
+ * caught up.
+ */
 public final class RestoreMark extends MarkFile {
     public static final String NAME = "restored";
 
@@ -18,7 +21,7 @@ public final class RestoreMark extends MarkFile {
         return content("This directory is a backup of a cluster node.");
     }
 
-    /** Sets it durably. */
+    /** Sets the mark durably. */
     public static void set(Disk disk) throws IOException {
         disk.replace(NAME, content());
     }

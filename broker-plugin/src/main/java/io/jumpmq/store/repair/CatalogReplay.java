@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
 
-/** Makes the recorded changes of a catalog again, on a catalog of its own, to see whether all of them can be made. */
+/** Replays recorded changes on a scratch catalog, to find those that cannot be applied. */
 final class CatalogReplay {
     private static final String VHOST = "/";
     private static final String GUEST = "guest";
@@ -33,27 +33,27 @@ final class CatalogReplay {
     private void apply(Recorded recorded) {
         try {
             catalog.apply(recorded.change());
-        } catch (RuntimeException e) { // Whatever a change finds missing that was lost before it.
+        } catch (RuntimeException e) { // The change may depend on an earlier one that was lost.
             refused.put(recorded, String.valueOf(e.getMessage()));
         }
     }
 
-    /** The catalog, without what could not be made. */
+    /** The catalog without the refused changes. */
     Catalog catalog() {
         return catalog;
     }
 
-    /** What could not be made, and why. */
+    /** The changes that could not be applied, each with the reason. */
     Map<Recorded, String> refused() {
         return refused;
     }
 
     /**
-     * Makes what is missing so that queues are there again, and somebody who may reach them; then tries once more what was
-     * refused.
+     * Recreates lost virtual hosts and queues, and an administrator if there is none. It also retries the refused
+     * changes.
      *
-     * @param unknown ids of queues that no change has declared
-     * @return what was made that nobody had asked for
+     * @param unknown the ids of queues that no change has declared
+     * @return the changes that this method added
      */
     List<Change> restore(List<Long> unknown) {
         List<Change> made = new ArrayList<>();
@@ -96,7 +96,7 @@ final class CatalogReplay {
         }
     }
 
-    /** As in a new broker: from this machine only. */
+    /** Creates the user guest, who can log in only from this machine, as in a new broker. */
     private void makeGuest(List<Change> made) {
         byte[] salt = new byte[PasswordHash.SALT_BYTES];
         new SecureRandom().nextBytes(salt);

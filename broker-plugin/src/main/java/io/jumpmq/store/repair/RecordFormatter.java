@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
-/** Records in words, for people who look into a store's files. */
+/** Describes records as text for {@code store dump}. */
 public final class RecordFormatter {
     private RecordFormatter() {}
 
-    /** The name of its type. */
+    /** The name of a record's type. */
     public static String type(ByteBuffer in, int at) {
         return switch (in.get(at)) {
             case Records.START -> "start";
@@ -49,10 +49,10 @@ public final class RecordFormatter {
     }
 
     /**
-     * What it says.
+     * Describes a record's content.
      *
-     * @param queue names a queue
-     * @return empty when that makes no sense
+     * @param queue returns the name for a queue id
+     * @return an empty string if the record is malformed
      */
     public static String what(ByteBuffer in, int at, int length, LongFunction<String> queue) {
         if (length < Records.minLength(in, at)) {

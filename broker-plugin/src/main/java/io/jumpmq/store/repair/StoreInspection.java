@@ -31,11 +31,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a directory that no server uses: tells what there is, what is wrong with it, and what a start would make of that.
- * It reads as a start does, and then what a start leaves for later.
+ * Inspects a data directory that no server is using. It reports the contents, any damage, and how a start would react
+ * to that damage. It reads the files as a start does, and then also the records that a start skips.
  */
 public final class StoreInspection implements AutoCloseable {
-    /** So much of a damaged record is looked at. */
+    /** The most bytes of a damaged record that are examined. */
     private static final int MAX_GUESS = 1 << 16;
 
     private final Closeable lock;
@@ -50,29 +50,29 @@ public final class StoreInspection implements AutoCloseable {
         this.messages = disks.messages();
     }
 
-    /** What a start makes of something wrong. */
+    /** How a start reacts to a piece of damage. */
     public enum Effect {
-        /** It refuses. */
+        /** The server refuses to start. */
         REFUSED,
-        /** It serves all but a message, which is reported and kept. */
+        /** The server starts, and reports and quarantines the affected message. */
         SET_ASIDE,
-        /** It serves everything. */
+        /** The server starts, and no message is affected. */
         HARMLESS
     }
 
     /**
-     * Something wrong.
+     * One piece of damage.
      *
-     * @param file its name, within the directory
-     * @param offset in the file
+     * @param file the file's name, relative to the data directory
+     * @param offset the offset in that file
      */
     public record Finding(String file, long offset, String what, Effect effect) {}
 
     /**
-     * What there is.
+     * The result of an inspection.
      *
-     * @param live messages that are not deleted, by queue
-     * @param names of queues, by id
+     * @param live the number of messages that are not deleted, by queue
+     * @param names the queue names, by id
      */
     public record Report(
             List<Finding> findings,
@@ -91,7 +91,7 @@ public final class StoreInspection implements AutoCloseable {
         }
     }
 
-    /** Told of records. */
+    /** Receives a description of each record. */
     public interface Reader {
         void record(String file, long offset, int size, String type, String what) throws IOException;
     }
@@ -116,17 +116,17 @@ public final class StoreInspection implements AutoCloseable {
         return new StoreInspection(lock, StoreDisks.of(directory));
     }
 
-    /** As {@link #open(Path)}, of any disks. */
+    /** As {@link #open(Path)}, for the given disks, which may be simulated. */
     public static StoreInspection open(Closeable lock, StoreDisks disks) {
         return new StoreInspection(lock, disks);
     }
 
-    /** Reads everything. */
+    /** Reads and verifies all files. */
     public Report check() throws IOException {
         return dump((file, offset, size, type, what) -> {});
     }
 
-    /** Reads everything and tells of each record. */
+    /** Reads all files, and passes each record to the reader. */
     public Report dump(Reader reader) throws IOException {
         try (Look look = new Look(reader)) {
             return look.report();
@@ -134,9 +134,9 @@ public final class StoreInspection implements AutoCloseable {
     }
 
     /**
-     * Writes each file with something wrong anew, without what cannot be read; the old one is kept beside it.
+     * Rewrites each damaged file without its unreadable parts, and keeps the original beside it.
      *
-     * @return what was given up
+     * @return the data that was lost
      */
     public List<Finding> repair() throws IOException {
         try (Look look = new Look((file, offset, size, type, what) -> {})) {
@@ -187,7 +187,7 @@ public final class StoreInspection implements AutoCloseable {
         lock.close();
     }
 
-    /** One reading of everything. */
+    /** One pass over all files. */
     private final class Look implements AutoCloseable {
         private final Reader reader;
         private final List<Finding> findings = new ArrayList<>();
@@ -277,9 +277,10 @@ public final class StoreInspection implements AutoCloseable {
         }
 
         /**
-         * Tells of a file's records.
+         * Passes a file's records to the reader.
          *
-         * @param summed the segment whose records a start does not read; null: it does, and has found what is wrong
+         * @param summed the segment, if a start reads only its summary; null if recovery has read the file and already
+         *     reported its damage
          */
         private void walk(String directory, String name, long number, long end, @Nullable Segment summed)
                 throws IOException {
@@ -314,7 +315,7 @@ public final class StoreInspection implements AutoCloseable {
                     what.isEmpty() ? "makes no sense" : what);
         }
 
-        /** Of a segment that is gone its summary may be there, and name what it held. */
+        /** Lists the messages of a missing segment, if its summary still exists. */
         private void nameLost(Finding finding) throws IOException {
             long number = finding.file().startsWith("messages/")
                     ? Segment.number(finding.file().substring("messages/".length()))
@@ -330,7 +331,7 @@ public final class StoreInspection implements AutoCloseable {
             }
         }
 
-        /** A part of a segment that is no record, and that a start would not look at. */
+        /** Reports a corrupt range of a segment that a start would not read. */
         private void findDamage(String path, Segment segment, long from, long to) {
             List<DamagedMessage> lost = log.index().messagesIn(segment, from, to);
             for (DamagedMessage message : lost) {
@@ -350,7 +351,7 @@ public final class StoreInspection implements AutoCloseable {
             }
         }
 
-        /** What a damaged record looks like, as far as it can be told. */
+        /** Describes what a damaged record appears to have been. */
         private String guess(Finding finding) throws IOException {
             String[] path = finding.file().split("/", 2);
             Disk disk = disks.of(path[0]);
@@ -380,7 +381,7 @@ public final class StoreInspection implements AutoCloseable {
         }
     }
 
-    /** Nothing is written. */
+    /** An inspection never creates a segment. */
     private enum NoSupply implements MessageSegments.Supply {
         INSTANCE;
 

@@ -34,11 +34,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a store's files anew without what cannot be read. Old files are kept beside the new ones. It may be broken off at any moment and
- * begun again.
+ * Rewrites a store's files without their unreadable parts, and keeps the originals beside them. A repair may be
+ * interrupted at any point and run again.
  */
 final class StoreRepair {
-    /** The next start makes a journal anew. */
+    /** A small step is enough, because the next start creates a new journal. */
     private static final long JOURNAL_STEP = 4096;
 
     private final StoreDisks disks;
@@ -52,9 +52,9 @@ final class StoreRepair {
     }
 
     /**
-     * Repairs all that an inspection has found.
+     * Repairs all damage that an inspection has found.
      *
-     * @return what else was given up, and what was made in its place
+     * @return any further data that was lost, and the objects that were created as replacements
      */
     List<Finding> run(List<Finding> findings) throws IOException {
         String prefix = StoreDisks.MESSAGES + "/";
@@ -65,8 +65,9 @@ final class StoreRepair {
                 .toList();
         boolean isMember = found.catalog().isShared() || !found.consensus().isNew();
         if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
-            LostDataMark.set(
-                    disks.catalog()); // First: once the segments are valid again, only the mark tells of the loss.
+            LostDataMark.set(disks
+                    .catalog()); // The mark is set first, because it is the only evidence of the loss once the segments
+                                 // are valid.
             rewriteCatalog(disks.catalog(), found);
             messages(segments);
             return List.of(new Finding(
@@ -110,9 +111,9 @@ final class StoreRepair {
     }
 
     /**
-     * Writes segments anew, and what says which there are.
+     * Rewrites the damaged segments and the manifest.
      *
-     * @param damaged names of files with something wrong
+     * @param damaged the names of the damaged files
      */
     private void messages(Collection<String> damaged) throws IOException {
         NavigableMap<Long, Segment> segments = new TreeMap<>();
@@ -150,7 +151,7 @@ final class StoreRepair {
         new Manifest(all.isEmpty() ? 1 : last - all.size() + 1, last, 0).create(disks.messages());
     }
 
-    /** A segment with the records that can be read, at the places where they come to lie now; its end. */
+    /** Rewrites a segment with only its readable records, at new offsets, and returns its new end. */
     private long rewrite(long number, @Nullable Segment segment, byte[] start) throws IOException {
         List<byte[]> payloads = new ArrayList<>();
         payloads.add(start);
@@ -183,15 +184,15 @@ final class StoreRepair {
         } while (scan.skip());
     }
 
-    /** It tells where the one before it ends; its first record keeps its size. */
+    /** Overwrites a segment's first record with the previous segment's new end. The record's size does not change. */
     private void moveStart(Segment segment, byte[] start) throws IOException {
         segment.file.write(Records.encode(List.of(start), segment.number, Segment.HEAD_BYTES), Segment.HEAD_BYTES);
         segment.file.flush();
     }
 
     /**
-     * A node that has lost a part of the catalog or the Raft log leaves its cluster, for the others hold it to what it has lost. It is a
-     * new node then, on its own, and keeps the queues and replicas that it had.
+     * Turns a node that has lost part of its catalog or Raft log into a new standalone node, because its cluster relies
+     * on the lost data. The node keeps its queues and replicas.
      */
     private List<Finding> catalogAlone() throws IOException {
         disks.catalog().delete(LostDataMark.NAME);
@@ -220,7 +221,7 @@ final class StoreRepair {
         return told;
     }
 
-    /** Which node it was; null: nobody knows. */
+    /** The node's identity before the repair; null if it is unknown. */
     private @Nullable NodeId before() {
         Incarnation incarnation = found.catalog().incarnation();
         return incarnation == null ? found.consensus().owner() : incarnation.node();
@@ -240,7 +241,7 @@ final class StoreRepair {
                 || change instanceof Change.RequestDecided;
     }
 
-    /** A queue of the node that this was is one of the node that it will be. */
+    /** Reassigns a queue of the node's old identity to its new one. */
     private static Recorded atHome(Recorded recorded, @Nullable NodeId before) {
         if (recorded.change() instanceof Change.QueuePlaced placed) {
             return new Recorded(atHome(placed, before), recorded.file(), recorded.offset());
@@ -253,14 +254,14 @@ final class StoreRepair {
                 : recorded;
     }
 
-    /** The node's replica becomes the queue. */
+    /** Turns the node's replica into the queue itself. */
     private static Change atHome(Change.ReplicasChanged changed, @Nullable NodeId before) {
         Replica own = before == null ? null : changed.replicas().replicaOn(before);
         QueueSite site = own == null ? changed.replicas().site() : new QueueSite(Incarnation.UNKNOWN, own.storeId());
         return atHome(new Change.QueuePlaced(changed.vhost(), changed.name(), site, null), before);
     }
 
-    /** Of one that was moving, the node keeps what it has. */
+    /** For a queue that was being moved, the node keeps its own copy. */
     private static Change atHome(Change.QueuePlaced placed, @Nullable NodeId before) {
         QueueMove move = placed.move();
         QueueSite site = move != null && move.from().node().node().equals(before) ? move.from() : placed.home();
@@ -311,7 +312,7 @@ final class StoreRepair {
         return deleted;
     }
 
-    /** The ids of queues that have messages, and of which the catalog has never heard. */
+    /** The ids of queues that have messages but no record in the catalog. */
     private List<Long> messagesOfUnknown() {
         return found.messages().log().index().queues().stream()
                 .filter(queue -> !found.catalog().queues().contains(queue))
@@ -320,7 +321,7 @@ final class StoreRepair {
                 .toList();
     }
 
-    /** Keeps a file as it is, beside what an earlier repair, or a beginning of this one, has kept of it. */
+    /** Saves a copy of a damaged file, without overwriting a copy from an earlier or interrupted repair. */
     private static void keep(Disk disk, String name) throws IOException {
         ByteBuffer content = disk.read(name);
         List<String> files = disk.list();

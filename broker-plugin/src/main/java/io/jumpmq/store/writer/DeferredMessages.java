@@ -11,22 +11,25 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Messages that wait for room on the disk, and actions that wait for them, in their order. For the writing thread. */
+/**
+ * An ordered list of messages that wait for disk space, and of actions that wait for those messages. Only the writing
+ * thread uses it.
+ */
 final class DeferredMessages {
     private final ArrayDeque<Step> steps = new ArrayDeque<>();
 
-    /** The messages that are still wanted, by position. */
+    /** The waiting messages that have not been deleted, by queue and position. */
     private final Map<QueueLog, NavigableMap<Long, Deferred>> wanted = new HashMap<>();
 
     sealed interface Step {}
 
-    /** An action to be run once all before it is flushed. */
+    /** An action to run once all earlier steps are flushed. */
     record Barrier(Runnable action) implements Step {}
 
-    /** The progress of replicas, which counts once all before it is written. */
+    /** The progress of replicas, which is saved once all earlier steps are written. */
     record Reached(Map<QueueLog, Progress> progress) implements Step {}
 
-    /** A message that waits for room. */
+    /** A message that waits for disk space. */
     static final class Deferred implements Step {
         final QueueLog log;
         final long position;
@@ -34,7 +37,10 @@ final class DeferredMessages {
         /** The size that it added to the unflushed bytes. */
         final int footprint;
 
-        /** Null: it has left its queue; its publisher gets the confirm when those before it are durable. */
+        /**
+         * Null if the message has left its queue. Its publisher then gets the confirm when the earlier messages are
+         * durable.
+         */
         @Nullable Stored message;
 
         boolean isConfirmed;
@@ -64,10 +70,10 @@ final class DeferredMessages {
     }
 
     /**
-     * Adds a message, or replaces the one that waits for the same position.
+     * Adds a message, or replaces the waiting one at the same position.
      *
      * @param isConfirmed whether its queue waits for it to be durable
-     * @return the bytes that it adds to those that wait
+     * @return the increase in waiting bytes
      */
     int add(QueueLog log, Stored message, boolean isConfirmed) {
         Deferred before = find(log, message.position());
@@ -91,13 +97,13 @@ final class DeferredMessages {
         return find(log, position) != null;
     }
 
-    /** The message that waits for a position, if any. */
+    /** The waiting message at a position, if any. */
     @Nullable Stored get(QueueLog log, long position) {
         Deferred deferred = find(log, position);
         return deferred == null ? null : deferred.message;
     }
 
-    /** The first; there must be one. */
+    /** The first step. The list must not be empty. */
     Step first() {
         return steps.element();
     }
@@ -108,7 +114,7 @@ final class DeferredMessages {
         }
     }
 
-    /** A copy of what waits of a queue, by position. */
+    /** A copy of a queue's waiting messages, by position. */
     NavigableMap<Long, Stored> of(QueueLog log, long from) {
         NavigableMap<Long, Stored> found = new TreeMap<>();
         NavigableMap<Long, Deferred> ofLog = wanted.get(log);
@@ -118,7 +124,7 @@ final class DeferredMessages {
         return found;
     }
 
-    /** A message came back to its queue, or died. */
+    /** Updates the state of a waiting message that was requeued or awaits dead-lettering. */
     void returned(QueueLog log, long position, int state) {
         Deferred deferred = find(log, position);
         if (deferred != null && deferred.message != null) {
@@ -137,9 +143,9 @@ final class DeferredMessages {
     }
 
     /**
-     * These are not wanted any more.
+     * Drops the waiting messages in a range of positions.
      *
-     * @return the footprint of those that are no longer on their way to the disk
+     * @return the decrease in waiting bytes
      */
     long cancel(QueueLog log, long first, long last) {
         NavigableMap<Long, Deferred> ofLog = wanted.isEmpty() ? null : wanted.get(log);

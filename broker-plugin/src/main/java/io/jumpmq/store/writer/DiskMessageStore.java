@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The messages of a node on disk. Loops hand over their operations in batches, and its threads work on them: {@link
- * StoreWriter} owns the segments and writes; under load {@link StoreFlusher} flushes all that was written with one call
- * and then notifies the queues; {@link ReadThreads} run the tasks of {@link LogReader}; and {@link SegmentFiles}
- * prepares the next file. They wait for each other only when the disk is full.
+ * A node's messages on disk. The event loops submit operations in batches, and the store's threads process them. {@link
+ * StoreWriter} owns the segments and writes. Under load, {@link StoreFlusher} flushes all that was written with one
+ * call and then notifies the queues. {@link ReadThreads} run the tasks of {@link LogReader}, and {@link SegmentFiles}
+ * prepares the next file. The threads wait for each other only when the disk is full.
  */
 public final class DiskMessageStore implements MessageStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -125,7 +125,7 @@ public final class DiskMessageStore implements MessageStore {
         return ids;
     }
 
-    /** Runs an action once all that the catalog's journal holds now is flushed. */
+    /** Runs an action once the current contents of the catalog's journal are flushed. */
     public void whenFlushed(Runnable action) {
         ask(round -> round.catalogWritten(action));
     }
@@ -237,7 +237,7 @@ public final class DiskMessageStore implements MessageStore {
         stopped.countDown();
     }
 
-    /** Asks the threads to end once all that was handed over is written. */
+    /** Asks the threads to end once all submitted work is written. */
     void stop(Map<Long, Long> seen) {
         flusher.stop();
         writer.stop(new HashMap<>(seen));

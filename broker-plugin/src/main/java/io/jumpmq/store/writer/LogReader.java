@@ -20,11 +20,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Answers questions about a log. Each method looks at the index on the writing thread, and returns a task for its reading thread
- * that reads the messages and answers.
+ * Serves a queue's read requests. Each method looks up the index on the writing thread, and returns a task for a
+ * reading thread, which reads the messages and answers.
  *
  * @param stopsAtDamage whether a queue stops at an unreadable message instead of skipping it
- * @param writer hands a request to the writing thread
+ * @param writer submits a request to the writing thread
  */
 record LogReader(
         MessageSegments segments,
@@ -74,7 +74,10 @@ record LogReader(
         return () -> log.loop().submit(receiver, inventory);
     }
 
-    /** Reads unknown priorities from a position on, a part at a time so that other queues go on, and then answers. */
+    /**
+     * Reads the unknown priorities from a position on, and then answers. It reads in parts, so that other queues are
+     * not delayed.
+     */
     Runnable recover(QueueLog log, QueueSettings settings, long from, Receiver<Recovered> receiver) {
         List<Slot> unknown = segments.index().withoutPriority(log.queue, settings, from);
         if (unknown.isEmpty()) {

@@ -9,65 +9,65 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The queues that have a log here, and those that had one until their deletion is flushed; by their ids. */
+/** The queues that have a log in this store, by id. A deleted queue stays until its deletion is flushed. */
 final class OpenQueues {
     private final Map<Long, QueueLog> logs = new ConcurrentHashMap<>();
 
     /** Deleted queues whose deletion is not flushed yet. */
     private final Set<Long> deleted = ConcurrentHashMap.newKeySet();
 
-    /** Those of them whose deletion is not written yet. For the writing thread. */
+    /** The deleted queues whose deletion is not written yet. Only the writing thread uses this list. */
     private List<Long> deletedLately = new ArrayList<>();
 
-    /** A queue is there. Any thread. */
+    /** Registers a queue. Thread-safe. */
     void open(QueueLog log) {
         logs.put(log.queue, log);
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     @Nullable QueueLog log(long queue) {
         return logs.get(queue);
     }
 
-    /** For the writing thread. */
+    /** Only the writing thread may call this. */
     List<QueueLog> replicas() {
         return logs.values().stream().filter(log -> log.isReplica).toList();
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     Set<Long> ids() {
         Set<Long> ids = new HashSet<>(logs.keySet());
         ids.addAll(deleted);
         return ids;
     }
 
-    /** A message, for operators. Any thread. */
+    /** Describes a damaged message for operators. Thread-safe. */
     String describe(DamagedMessage message) {
         return "message " + message.position() + " of " + describe(message.queue()) + ", messages/" + message.file()
                 + " at offset " + message.offset();
     }
 
-    /** A queue, for operators. Any thread. */
+    /** Describes a queue for operators. Thread-safe. */
     String describe(long queue) {
         QueueLog log = logs.get(queue);
         return log == null ? "queue " + queue : log.listener.toString();
     }
 
-    /** The deletion of a queue is about to be written. */
+    /** Notes that a queue's deletion is about to be written. */
     void delete(long queue) {
         deleted.add(queue);
         logs.remove(queue);
         deletedLately.add(queue);
     }
 
-    /** Those whose deletion is written with this round. */
+    /** Returns the queues whose deletion the current round writes, and clears that list. */
     List<Long> takeDeleted() {
         List<Long> taken = deletedLately;
         deletedLately = new ArrayList<>();
         return taken;
     }
 
-    /** The deletion of these is flushed. Any thread. */
+    /** Removes queues whose deletion has been flushed. Thread-safe. */
     void forget(List<Long> flushed) {
         flushed.forEach(deleted::remove);
     }

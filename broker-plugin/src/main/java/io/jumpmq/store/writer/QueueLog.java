@@ -15,17 +15,25 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.store.messages.DeliveryState;
 import org.jspecify.annotations.Nullable;
 
-/** One queue's part of the log: notes what is to be done; it is handed over when the loop's turn ends. */
+/**
+ * One queue's view of the message log. It adds each operation to the loop's batch, which goes to the writing thread at
+ * the end of the turn.
+ */
 final class QueueLog implements ReplicaLog {
     final long queue;
     final LogListener listener;
     private final WriteBatcher outbox;
     final LogReader reader;
 
-    /** Up to which position this queue is durable when what is being written is; -1: no change. For the writing thread. */
+    /**
+     * The position up to which the current round makes this queue durable; -1 for no change. Only the writing thread
+     * uses it.
+     */
     long durableTo = -1;
 
-    /** Whether it has been compared with another replica, which can heal it. For the writing thread. */
+    /**
+     * Whether this log has been compared with another replica, which can repair it. Only the writing thread uses it.
+     */
     boolean isReplica;
 
     QueueLog(long queue, LogListener listener, WriteBatcher outbox, LogReader reader) {
@@ -35,7 +43,7 @@ final class QueueLog implements ReplicaLog {
         this.reader = reader;
     }
 
-    /** Its queue's. */
+    /** The loop that owns the queue. */
     Loop loop() {
         return outbox.loop();
     }

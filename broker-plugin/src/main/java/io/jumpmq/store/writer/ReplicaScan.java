@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads all messages of this node's replicas once a day, so that damage is found while another replica can still heal it. For the
- * writing thread.
+ * Reads all messages of this node's replicas once a day, so that damage is found while another replica can still repair
+ * it. Runs on the writing thread.
  */
 final class ReplicaScan {
-    /** Short enough for a node that is restarted daily. */
+    /** The delay before the first scan, which is short enough for a node that is restarted daily. */
     private static final long FIRST_AFTER_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final long PERIOD_NANOS = TimeUnit.DAYS.toNanos(1);

@@ -13,11 +13,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes durable what is written, and tells whoever waits for that. Under load on a thread of its own, all that has come together
- * meanwhile with one call; or each so often, and then nobody waits for it.
+ * Flushes written data and notifies those who wait for it. Under load it runs on its own thread, and covers all rounds
+ * that have accumulated with one flush. With a flush interval it flushes periodically instead, and confirms do not wait
+ * for it.
  */
 final class StoreFlusher {
-    /** Less than this the writing thread flushes itself. */
+    /** The writing thread flushes a round smaller than this itself, if it is otherwise idle. */
     private static final long LITTLE_BYTES = 64 << 10;
 
     private final WriterContext context;
@@ -28,7 +29,7 @@ final class StoreFlusher {
 
     private final LinkedBlockingQueue<WriteResult> written = new LinkedBlockingQueue<>();
 
-    /** Rounds that are the flushing thread's. */
+    /** The number of rounds that were passed to the flushing thread and are not finished. */
     private final AtomicInteger toFlush = new AtomicInteger();
 
     private final Thread thread = StoreThread.of(this::run, "flush");
@@ -39,11 +40,11 @@ final class StoreFlusher {
     private volatile boolean isStopping;
 
     /**
-     * Does not run yet.
+     * Creates a flusher that does not run yet.
      *
-     * @param every how often it flushes; zero: whenever something is written
-     * @param unflushedBytes how much waits to be flushed
-     * @param onEnd run when it has flushed what was written last
+     * @param every the flush interval; zero flushes after each write
+     * @param unflushedBytes the shared count of bytes that wait to be flushed
+     * @param onEnd runs after the final flush
      */
     StoreFlusher(WriterContext context, Duration every, OpenQueues queues, AtomicLong unflushedBytes, Runnable onEnd) {
         this.context = context;
@@ -57,19 +58,19 @@ final class StoreFlusher {
         thread.start();
     }
 
-    /** Waits no more between flushes. Any thread. */
+    /** Ends the pauses between flushes, for a shutdown. Thread-safe. */
     void stop() {
         isStopping = true;
         hurry.release();
     }
 
-    /** Whether a pause of the writing thread brings more into one flush. */
+    /** Whether a pause of the writing thread would make one flush cover more data. */
     boolean coalesces() {
         return every.isZero() && unflushedBytes.get() < LITTLE_BYTES;
     }
 
     /**
-     * A round is written. On the writing thread.
+     * Accepts a written round. Called on the writing thread.
      *
      * @param idle whether that thread has nothing else to do
      */
@@ -82,7 +83,7 @@ final class StoreFlusher {
                 hurry.release();
             }
         } else if (round.bytes() < LITTLE_BYTES && !round.last() && toFlush.get() == 0 && idle) {
-            finish(List.of(round)); // Nothing to do meanwhile: a second thread would only cost its waking.
+            finish(List.of(round)); // Waking the flushing thread would only add latency.
         } else {
             toFlush.incrementAndGet();
             written.add(round);
@@ -109,12 +110,12 @@ final class StoreFlusher {
         }
     }
 
-    /** What is to be flushed next; null: nothing. */
+    /** The next round to flush; null if there is none. */
     @Nullable WriteResult poll() {
         return written.poll();
     }
 
-    /** Makes durable what was written in a round, and in those since; whether there is more to come. */
+    /** Flushes this round and all later written ones. Returns false after the store's last round. */
     boolean flushRound(WriteResult first) throws IOException {
         List<WriteResult> batch = new ArrayList<>();
         batch.add(first);
@@ -132,14 +133,17 @@ final class StoreFlusher {
 
     private void finish(List<WriteResult> batch) throws IOException {
         flush(batch);
-        context.guard().check(); // What was flushed into a directory that is gone is not durable.
+        context.guard().check(); // Data flushed into a deleted directory is not durable.
         for (WriteResult round : batch) {
             tell(round);
             round.flushed().forEach(Runnable::run);
         }
     }
 
-    /** The catalog first: no message is durable whose queue is not. Each segment was flushed when the next began. */
+    /**
+     * Flushes the catalog first, so that no message is durable before its queue. Earlier segments were flushed when
+     * their successors began.
+     */
     private void flush(List<WriteResult> batch) throws IOException {
         boolean catalog = false;
         boolean isAwaited = false;

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is seen to between rounds of writing: summaries of segments, segments that are of no use any more, damage, the files, and
- * room on the disk. For the writing thread.
+ * The housekeeping between write rounds: segment summaries, compaction, damage reports, file checks and the disk alarm.
+ * Runs on the writing thread.
  */
 final class StoreMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -34,22 +34,22 @@ final class StoreMaintenance {
         this.diskLimitBytes = diskLimitBytes;
     }
 
-    /** Whether publishers have to wait for room. Any thread. */
+    /** Whether publishers must be blocked for lack of disk space. Thread-safe. */
     boolean isLowOnDisk() {
         return catalogIsFull || context.files().isLowOnDisk(diskLimitBytes);
     }
 
-    /** Sets what runs after {@link #isLowOnDisk} has changed. Any thread. */
+    /** Sets the action that runs after {@link #isLowOnDisk} has changed. Thread-safe. */
     void watchDiskAlarm(Runnable watcher) {
         onAlarmChange = watcher;
     }
 
-    /** When less is free, publishers wait. Any thread. */
+    /** The free disk space below which publishers are blocked. Thread-safe. */
     long diskLimitBytes() {
         return diskLimitBytes;
     }
 
-    /** The new limit is in effect when this returns. Any thread. */
+    /** Sets the free space limit, which is in effect when this returns. Thread-safe. */
     void limitDisk(long bytes) {
         context.files().measure();
         diskLimitBytes = bytes;
@@ -67,7 +67,7 @@ final class StoreMaintenance {
         MessageSegments segments = context.segments();
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
-        scan.run(now); // Before compaction, whose copies are not written yet.
+        scan.run(now); // Runs before compaction, whose copies would not be written yet.
         Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;
@@ -76,7 +76,7 @@ final class StoreMaintenance {
         }
         Segment useless = segments.compact();
         if (useless != null) {
-            // After the reads that were asked for, and not before its summary is written.
+            // The segment is deleted only after the pending reads, and after its summary is written.
             context.reading().afterAll(() -> files.runInOrder(() -> segments.discard(useless)));
         }
         tellOfDamage();
@@ -98,7 +98,7 @@ final class StoreMaintenance {
         }
     }
 
-    /** Looks now and then whether the files are there, and for room for the catalog. */
+    /** Periodically checks that the files still exist, and that the catalog's journal has free space. */
     private void check(long now) {
         boolean due = now - checkedNanos > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
         if (due) {

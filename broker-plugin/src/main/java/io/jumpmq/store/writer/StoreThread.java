@@ -4,7 +4,7 @@ import io.jumpmq.store.disk.StoreFailure;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** The threads of a store. */
+/** Creates the threads of a store. */
 public final class StoreThread {
     private StoreThread() {}
 

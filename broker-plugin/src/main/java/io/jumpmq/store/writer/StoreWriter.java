@@ -14,31 +14,34 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes what loops hand over, in rounds: all that has come by then. It alone writes to {@link MessageSegments}. */
+/**
+ * Writes the operations that the event loops submit. Each round takes everything that has arrived. Only this class
+ * writes to {@link MessageSegments}.
+ */
 final class StoreWriter {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
     private static final int MAILBOX_CHUNK = 1024;
     private static final long IDLE_MILLIS = 500;
     private static final long STALLED_MILLIS = 5;
 
-    /** Written before the reading thread sees to loads, and the flushing thread to what is to be flushed. */
+    /** The most bytes in one round, so that reads and flushes, which start after a round, are not delayed for long. */
     private static final long ROUND_BYTES = 4 << 20;
 
-    /** Each flush costs as much for one message as for a hundred. */
+    /** The pause to collect more work. A flush costs as much for one message as for a hundred. */
     private static final long COALESCING_NANOS = TimeUnit.MICROSECONDS.toNanos(400);
 
-    /** A round that somebody waits for more than so many times is worth its flush. */
+    /** A round that serves more operations than this is worth its own flush. */
     private static final long FULL_BATCH = 1_000;
 
     /**
      * Records that nothing waits for are written after this time: deletions, paged-out messages, a replica's messages
-     * and the note of what was flushed. Most of them share the flush of the next confirm.
+     * and the record of the flushed offset. Most of them share the flush of the next confirm.
      */
     private static final long LAZY_MILLIS = 10;
 
     private static final int MAX_LAZY_ROUNDS = 256;
 
-    /** This many bytes are written and flushed although nothing waits for them. */
+    /** Once this many bytes are pending, they are written and flushed even if nothing waits for them. */
     private static final long LAZY_BYTES = 256 << 10;
 
     /** While deletions keep arriving, this many writes share a flush. */
@@ -56,7 +59,7 @@ final class StoreWriter {
     private final Coalescing.Source loops = new Coalescing.Source();
     private final AtomicReference<Rest> rest = new AtomicReference<>(Rest.NONE);
 
-    /** Stays open until it is written. */
+    /** The current round, which collects operations until it is written. */
     private WriteRound round;
 
     /** The last write, until the flusher takes it. */
@@ -67,29 +70,29 @@ final class StoreWriter {
     private long lazySince;
     private boolean isAllWritten = true;
 
-    /** How it waits for something to do. */
+    /** How the writing thread is waiting for work. */
     private enum Rest {
         NONE,
-        /** It looks by itself soon: only what somebody waits for is worth waking it. */
+        /** The thread wakes by itself soon, so only work that a client waits for needs to wake it. */
         SHORT,
         LONG
     }
 
     private record Stop(Map<Long, Long> seen) {}
 
-    /** What it does after a round. */
+    /** What the writing thread does after a round. */
     enum Next {
         GO_ON,
-        /** There was nothing to do. */
+        /** Waits, because there was no work. */
         WAIT,
         STOP
     }
 
     /**
-     * Does not run yet.
+     * Creates a writer that does not run yet.
      *
-     * @param rounds makes an empty one
-     * @param deferred what these could not write yet
+     * @param rounds creates an empty round
+     * @param deferred the operations that rounds could not write yet
      */
     StoreWriter(
             WriterContext context,
@@ -113,19 +116,19 @@ final class StoreWriter {
         return thread.isAlive();
     }
 
-    // Any thread.
+    // Called from any thread.
 
-    /** @param unflushedBytes of all loops, with this batch */
+    /** @param unflushedBytes the total over all loops, including this batch */
     void take(WriteBatch work, long unflushedBytes) {
         post(work, work.isAwaited || (work.bytes > 0 && unflushedBytes >= LAZY_BYTES));
     }
 
-    /** Has a request run in the next round. */
+    /** Runs a request in the next round. */
     void ask(WriteRound.Request request) {
         post(request, true);
     }
 
-    /** Writes what was handed over, and ends. */
+    /** Makes the thread write all submitted work and then end. */
     void stop(Map<Long, Long> seen) {
         post(new Stop(seen), true);
     }
@@ -138,7 +141,7 @@ final class StoreWriter {
         }
     }
 
-    // Its own thread.
+    // Called on the writing thread.
 
     private void run() {
         try {
@@ -157,7 +160,7 @@ final class StoreWriter {
         }
     }
 
-    /** Waits a moment for more when that is known to pay, and little has come yet. */
+    /** Pauses briefly for more work, if little has arrived and recent pauses have paid off. */
     private void coalesce() {
         long pause = coalescing.nextPause(System.nanoTime());
         if (pause > 0 && flusher.coalesces()) {
@@ -178,7 +181,7 @@ final class StoreWriter {
         }
     }
 
-    /** Writes what has come. */
+    /** Writes all work that has arrived. */
     Next writeRound() throws IOException {
         long bytesBefore = round.bytes();
         round.resumeDeferred(ROUND_BYTES);
@@ -212,7 +215,8 @@ final class StoreWriter {
         if (isLazy && context.nanoTime().getAsLong() - lazySince < TimeUnit.MILLISECONDS.toNanos(LAZY_MILLIS)) {
             return Next.WAIT;
         }
-        // What was flushed last is noted when there is time, so that a later start can tell damage from a torn end.
+        // The last flushed offset is recorded when the thread is idle, so that a later start can distinguish damage
+        // from a torn write.
         isAllWritten = lazyRounds == 0;
         pass(isAllWritten);
         maintenance.run();
@@ -228,7 +232,7 @@ final class StoreWriter {
         return !deferred.isEmpty() || maintenance.isLowOnDisk();
     }
 
-    /** From now on there is something to be written that nobody waits for. */
+    /** Starts the timer for records that nothing waits for. */
     private void beginLazy() {
         isAllWritten = false;
         lazySince = context.nanoTime().getAsLong();

@@ -4,7 +4,10 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A batch of what one loop wants of the log, in order. Handed to the writer thread as a whole, so it holds only immutable values. */
+/**
+ * The ordered log operations of one event loop. The whole batch is passed to the writing thread, so it holds only
+ * immutable values.
+ */
 final class WriteBatch {
     static final byte APPEND = 1;
     static final byte PUT = 2;
@@ -26,13 +29,13 @@ final class WriteBatch {
     long[] second;
     int size;
 
-    /** About how much memory it keeps from being freed. */
+    /** The approximate memory that the batch retains. */
     long bytes;
 
-    /** Whether it has a request, or a message whose confirm waits. */
+    /** Whether the batch has a request, or a message whose confirm is waiting. */
     boolean isAwaited;
 
-    /** An empty one, with room for so much before it has to grow. */
+    /** Creates an empty batch with this initial capacity. */
     WriteBatch(int capacity) {
         kinds = new byte[capacity];
         logs = new QueueLog[capacity];

@@ -5,14 +5,16 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Batches what the queues of one loop want of the log during a turn. Belongs to the loop. */
+/** Collects the log operations of one loop's queues during a turn. Only that loop uses it. */
 final class WriteBatcher {
     private final Loop loop;
     private final Consumer<WriteBatch> handOver;
     private final Runnable atTurnEnd = this::handOver;
     private @Nullable WriteBatch work;
 
-    /** Turns are much like the one before: with few messages each, an array for many would cost more than they do. */
+    /**
+     * The next batch is sized like the last one, because a large array would cost more than a turn's few messages do.
+     */
     private int expected = 1;
 
     WriteBatcher(Loop loop, Consumer<WriteBatch> handOver) {
@@ -36,7 +38,7 @@ final class WriteBatcher {
         open().add(WriteBatch.REQUEST, null, request, 0, 0);
     }
 
-    /** Runs an action on the loop once all that the loop has asked for so far is flushed. */
+    /** Runs an action on the loop once all of the loop's earlier operations are flushed. */
     void whenFlushed(Runnable action) {
         add(round -> round.whenFlushed(() -> loop.submit(Runnable::run, action)));
     }

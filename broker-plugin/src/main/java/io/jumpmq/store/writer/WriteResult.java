@@ -7,17 +7,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one round of writing has brought.
+ * The result of one write round.
  *
- * @param commit null: no messages
+ * @param commit null if nothing was written to the message log
  * @param journal whether the catalog's journal was written to
- * @param logs the queues that persistent messages are from
- * @param durableTo up to where each of them is durable with this
- * @param recorded run when this counts as durable
- * @param flushed run only after a flush, also where confirms do not wait for one
- * @param deleted queues
- * @param bytes about how much memory it keeps from being freed
- * @param last whether the store stops with it
+ * @param logs the queues that had persistent messages in the round
+ * @param durableTo for each of those queues, the position up to which the round makes it durable
+ * @param recorded the actions to run when the round counts as durable
+ * @param flushed the actions to run only after a real flush, even if confirms do not wait for flushes
+ * @param deleted the ids of the queues that the round deleted
+ * @param bytes the approximate memory that the round retains
+ * @param last whether this is the last round before the store stops
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record WriteResult(
@@ -30,7 +30,7 @@ record WriteResult(
         List<Long> deleted,
         long bytes,
         boolean last) {
-    /** Tells the queues, all of one loop in one turn: their confirms leave together. */
+    /** Notifies the queues. All queues of a loop are notified in one turn, so that their confirms are sent together. */
     void tellQueues() {
         BitSet told = new BitSet();
         for (QueueLog log : logs) {

@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** One round of writing: what loops want of the log goes to the segments, or is deferred. For the writing thread. */
+/**
+ * One write round, which appends the loops' operations to the segments, or defers them on a full disk. Only the writing
+ * thread uses it.
+ */
 final class WriteRound {
     private final MessageSegments segments;
     private final DeferredMessages deferred;
@@ -44,48 +47,51 @@ final class WriteRound {
         this.counters = counters;
     }
 
-    /** About how much memory it keeps from being freed. */
+    /** The approximate memory that the round retains. */
     long bytes() {
         return bytes;
     }
 
-    /** Whether a confirm, a change of the catalog, a replica or a read waits for it. */
+    /** Whether a confirm, a catalog change, a replica or a read waits for this round. */
     boolean isAwaited() {
         return journal || !logs.isEmpty() || !flushed.isEmpty() || !loads.isEmpty();
     }
 
-    /** How many messages and requests it serves. */
+    /** The number of messages and requests in the round. */
     int operations() {
         return messages + recorded.size() + flushed.size() + loads.size();
     }
 
-    /** Whether somebody is to be told when it is written. */
+    /** Whether the flusher needs this round's result. */
     boolean hasResult() {
         return journal || last || bytes > 0 || !logs.isEmpty() || !flushed.isEmpty();
     }
 
-    /** Each starts a read, and must run after the round is written. */
+    /** The actions that start reads. They must run after the round is written. */
     List<Runnable> loads() {
         return loads;
     }
 
-    /** The store stops with it. */
+    /** Marks this round as the last before the store stops. */
     void stop() {
         last = true;
     }
 
-    /** The catalog's journal has been written to. */
+    /** Notes a write to the catalog's journal. The action runs when that write counts as durable. */
     void catalogWritten(Runnable action) {
         journal = true;
         recorded.add(action);
     }
 
-    /** Runs an action once this round and the catalog's journal are flushed, which is done at once under any setting. */
+    /**
+     * Runs an action once this round and the catalog's journal are flushed. The flush starts at once, even with a flush
+     * interval.
+     */
     void afterFlush(Runnable action) {
         flushed.add(action);
     }
 
-    /** As {@link #afterFlush}, for all that was asked for so far: also what waits for room. */
+    /** As {@link #afterFlush}, but also waits for the messages that are deferred on a full disk. */
     void whenFlushed(Runnable action) throws IOException {
         if (deferred.isEmpty() && segments.appendNotes()) {
             afterFlush(action);
@@ -94,7 +100,7 @@ final class WriteRound {
         }
     }
 
-    /** Has a reading thread run a task once this round is written. */
+    /** Passes a task to a reading thread once this round is written. */
     void read(Executor thread, Runnable task) {
         loads.add(() -> thread.execute(task));
     }
@@ -106,7 +112,7 @@ final class WriteRound {
         }
     }
 
-    /** Progress must not reach the disk before the messages that it vouches for. */
+    /** Progress must not reach the disk before the messages that it covers. */
     private void saveProgress(QueueLog log, Progress progress) {
         if (!deferred.isEmpty()) {
             deferred.add(log, progress);
@@ -121,7 +127,7 @@ final class WriteRound {
         }
     }
 
-    /** Takes up again what waited for room, as long as there is some and the round is smaller than this. */
+    /** Resumes the deferred steps while there is disk space and the round is smaller than the limit. */
     void resumeDeferred(long maxBytes) throws IOException {
         while (!deferred.isEmpty() && bytes < maxBytes && resume(deferred.first())) {
             deferred.removeFirst();
@@ -184,7 +190,7 @@ final class WriteRound {
         }
     }
 
-    /** Deletions overtake deferred messages, because they are what makes room on a full disk. */
+    /** Deletions overtake deferred messages, because they free space on a full disk. */
     private void change(byte kind, QueueLog log, long one, long two) {
         switch (kind) {
             case WriteBatch.DELETE -> {
@@ -214,7 +220,7 @@ final class WriteRound {
         counters.appended(message.persistent(), message.message().body().length);
     }
 
-    /** With this round, everything persistent of a queue up to a position is durable. */
+    /** Notes that this round makes a queue's persistent messages durable up to a position. */
     private void durableTo(QueueLog log, long position) {
         if (log.durableTo < 0) {
             logs.add(log);
@@ -222,7 +228,7 @@ final class WriteRound {
         log.durableTo = position;
     }
 
-    /** What it has brought, now that it is written. */
+    /** Returns the round's result after it has been written. */
     WriteResult done(@Nullable Commit commit) {
         long[] durableTo = new long[logs.size()];
         for (int i = 0; i < durableTo.length; i++) {

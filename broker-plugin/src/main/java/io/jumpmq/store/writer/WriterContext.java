@@ -8,9 +8,9 @@ import io.jumpmq.store.messages.SegmentFiles;
 import java.util.function.LongSupplier;
 
 /**
- * What the store's threads share.
+ * The objects that the store's threads share.
  *
- * @param journal the catalog's, which is flushed before the messages of its queues
+ * @param journal the catalog's journal, which is flushed before the messages of its queues
  */
 public record WriterContext(
         MessageSegments segments,
