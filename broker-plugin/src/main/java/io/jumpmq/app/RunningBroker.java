@@ -4,6 +4,7 @@ import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.app.plugins.MissingPlugins;
 import io.jumpmq.app.plugins.Plugins;
 import io.jumpmq.app.startup.StartReport;
+import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.management.api.IgnoredSettingsLog;
 import io.jumpmq.management.api.QueueEventLog;
 import io.jumpmq.management.api.ReplicationLog;
@@ -52,6 +53,7 @@ final class RunningBroker implements AutoCloseable {
     private final List<Listener> listeners = new ArrayList<>();
     private final AlarmLog alarms;
     private final Watchdog watchdog;
+    private final Shovels shovels;
 
     RunningBroker(
             JumpMq.Builder settings,
@@ -82,6 +84,7 @@ final class RunningBroker implements AutoCloseable {
                 settings.maxConnections,
                 new ServerProperties(node)::current,
                 node.connections());
+        this.shovels = ShovelWiring.attach(node, authenticator);
         node.availability().listen(new Serving());
     }
 
@@ -159,12 +162,16 @@ final class RunningBroker implements AutoCloseable {
             listeners.add(listener.at(server.listen(listener.address(), listener.tls(), settings.proxyProtocol)));
         }
         node.broker().queues().resumeExpiry();
+        if (settings.routerRegion == null) {
+            shovels.startAfter(cluster == null ? CompletableFuture.completedFuture(null) : cluster.caughtUp());
+        }
     }
 
     private final class Serving implements Availability.Listener {
         @Override
         public void pause(String reason) {
             node.broker().queues().interruptClients(true);
+            shovels.setPaused(true);
             server.pause(reason + "; connect to another node");
             LOG.info("Closing and refusing client connections: {}", reason); // Last: the log may be on a stalled disk.
         }
@@ -174,6 +181,7 @@ final class RunningBroker implements AutoCloseable {
             LOG.info("Accepting client connections");
             node.broker().queues().interruptClients(false);
             server.resume();
+            shovels.setPaused(false);
         }
 
         @Override
@@ -208,6 +216,7 @@ final class RunningBroker implements AutoCloseable {
         watchdog.close();
         node.broker().queues().suspendExpiry();
         node.broker().queues().interruptClients(true);
+        await(shovels.close(), "some shovels; their messages may arrive twice");
         stop("the client connections", server::close);
         awaitDeferredSettlements();
         if (!loops.settle(STOP_HOPS, STOP_MILLIS)) {
@@ -254,10 +263,14 @@ final class RunningBroker implements AutoCloseable {
     }
 
     private static void awaitQueues(CompletableFuture<?> done, String consequence) {
+        await(done, "some queues; " + consequence);
+    }
+
+    private static void await(CompletableFuture<?> done, String what) {
         try {
             done.get(STOP_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            LOG.warn("Shutdown timed out waiting for some queues; {}", consequence);
+            LOG.warn("Shutdown timed out waiting for {}", what);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

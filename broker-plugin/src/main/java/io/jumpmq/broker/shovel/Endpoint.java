@@ -1,0 +1,65 @@
+package io.jumpmq.broker.shovel;
+
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.transfer.Transfer;
+import java.util.function.Function;
+
+/** One end of a shovel, at one of its URIs. It belongs to its worker's loop. */
+public interface Endpoint {
+    /** Creates endpoints. */
+    interface Connector {
+        /**
+         * Starts to log in and to declare the end's queue. The owner learns the outcome in a later call.
+         *
+         * @throws AmqpException if the URI cannot be used
+         */
+        Endpoint open(Request request, Owner owner);
+    }
+
+    /** What an endpoint is opened for. */
+    record Request(Loop loop, Shovel shovel, ShovelSettings settings, boolean isSource, ShovelUri uri) {
+        public ShovelSettings.End end() {
+            return isSource ? settings.source().end() : settings.target().end();
+        }
+
+        /** Whether the source's messages must be counted before the transfer starts. */
+        public boolean needsBacklog() {
+            return isSource && settings.source().deletesAfterQueueLength();
+        }
+    }
+
+    /** Follows an endpoint until it is closed. */
+    interface Owner {
+        /** The endpoint is ready. The backlog counts ready messages only if the request {@linkplain Request#needsBacklog needs} it. */
+        void opened(long backlog);
+
+        /** The endpoint could not be opened, or is no longer usable. Its messages in flight may remain unanswered. */
+        void lost(String reason);
+
+        void alarmChanged();
+    }
+
+    /** Whether it leads to this cluster, directly or through the network. */
+    boolean isThisCluster();
+
+    /** Whether a resource alarm blocks its target. */
+    boolean hasAlarm();
+
+    /** Called at most once, on an open source. */
+    Transfer.Source source();
+
+    /**
+     * Called at most once, on an open destination.
+     *
+     * @param isCopy whether the messages come from this cluster, whose deduplication may already know their ids
+     * @param prepare gives the message to publish, with its exchange
+     */
+    Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare);
+
+    void close();
+}

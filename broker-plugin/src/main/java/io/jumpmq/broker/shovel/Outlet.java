@@ -1,0 +1,144 @@
+package io.jumpmq.broker.shovel;
+
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.transfer.Transfer;
+import io.jumpmq.broker.transfer.Transfer.Sending;
+import io.jumpmq.metrics.DropCounters;
+import io.jumpmq.metrics.DropReason;
+import io.jumpmq.value.AmqpException;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A shovel's target, which outlasts the connections to its destination. The transfer therefore keeps its messages while
+ * the destination reconnects: if it returned them each time, they would reach their queue's delivery limit.
+ */
+final class Outlet implements Transfer.Target {
+    private final Shovel shovel;
+    private final boolean mayDiscard;
+    private final DropCounters drops;
+    private final Runnable onChange;
+
+    /** The messages that were sent, from the oldest unanswered one on. */
+    private final ArrayDeque<Attempt> attempts = new ArrayDeque<>();
+
+    /** Null while the destination is not open. */
+    private Transfer.@Nullable Target target;
+
+    private boolean isBlocked;
+
+    /** The first failure, other than a refusal, since the destination was opened. */
+    private @Nullable String failure;
+
+    /** @param onChange runs when a message is sent, blocked or answered */
+    Outlet(Shovel shovel, ShovelSettings settings, DropCounters drops, Runnable onChange) {
+        this.shovel = shovel;
+        this.mayDiscard = settings.mayDiscard();
+        this.drops = drops;
+        this.onChange = onChange;
+    }
+
+    void attach(Transfer.Target opened, Transfer transfer) {
+        target = opened;
+        failure = null;
+        opened.start(transfer);
+    }
+
+    /** Fails the messages in flight, whose outcome is unknown, and blocks all others. */
+    void detach() {
+        stop();
+        while (!attempts.isEmpty()) {
+            attempts.element().failed("the destination did not confirm a message");
+        }
+    }
+
+    boolean isAttached() {
+        return target != null;
+    }
+
+    /** Whether the destination made the last message wait. */
+    boolean isBlocked() {
+        return isBlocked;
+    }
+
+    /** Null if all failed messages were merely refused, as by a full queue. */
+    @Nullable String failure() {
+        return failure;
+    }
+
+    @Override
+    public Sending send(Delivery delivery, Transfer.Answer answer) {
+        onChange.run();
+        if (target == null) {
+            return Sending.BLOCKED;
+        }
+        Attempt attempt = new Attempt(answer);
+        attempts.add(attempt);
+        try {
+            Sending sending = target.send(delivery, attempt);
+            isBlocked = sending == Sending.BLOCKED;
+            if (isBlocked) {
+                attempts.removeLast();
+            }
+            return sending;
+        } catch (AmqpException e) {
+            attempt.failed(String.valueOf(e.getMessage()));
+            return Sending.SENT;
+        }
+    }
+
+    @Override
+    public void stop() {
+        if (target != null) {
+            target.stop();
+            target = null;
+        }
+    }
+
+    /** Passes on the first answer to a message. A destination that was detached may give a second one. */
+    private final class Attempt implements Transfer.Answer {
+        private Transfer.@Nullable Answer answer;
+
+        Attempt(Transfer.Answer answer) {
+            this.answer = answer;
+        }
+
+        private Transfer.Answer end(Transfer.Answer open) {
+            answer = null;
+            while (!attempts.isEmpty() && attempts.element().answer == null) {
+                attempts.remove();
+            }
+            onChange.run();
+            return open;
+        }
+
+        @Override
+        public void accepted() {
+            if (answer != null) {
+                end(answer).accepted();
+            }
+        }
+
+        @Override
+        public void failed(String reason) {
+            failed(PublishOutcome.UNKNOWN, reason);
+        }
+
+        @Override
+        public void failed(PublishOutcome outcome, String reason) {
+            if (answer == null) {
+                return;
+            } else if (mayDiscard && outcome == PublishOutcome.UNROUTABLE) {
+                drops.count(DropReason.UNROUTABLE, shovel.toString(), 1);
+                accepted();
+                return;
+            } else if (failure == null && outcome != PublishOutcome.REFUSED) {
+                failure = reason;
+            }
+            end(answer).failed(reason);
+        }
+    }
+}

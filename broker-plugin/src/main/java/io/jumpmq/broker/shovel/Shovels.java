@@ -1,0 +1,254 @@
+package io.jumpmq.broker.shovel;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.BrokerListener;
+import io.jumpmq.broker.ShovelWorkers;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.security.Authenticator;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a {@link Worker} for each shovel that this node is responsible for. Every node computes the same choice from the
+ * catalog, by rendezvous hashing over the nodes that are up and not drained. Its state belongs to the catalog's loop, and
+ * any thread may call its public methods.
+ */
+public final class Shovels implements ShovelWorkers {
+    /** A node that takes a shovel over waits until the previous worker should have returned its messages. */
+    private static final long TAKEOVER_MILLIS = Worker.STOP_MILLIS + 1_000;
+
+    private static final long QUORUM_CHECK_MILLIS = 250;
+
+    /**
+     * What shovels need from outside the broker.
+     *
+     * @param remote opens the ends in other brokers
+     * @param format the message format of AMQP 0-9-1
+     * @param log receives a worker's status when it starts to run, and when its problem changes
+     */
+    public record Wiring(
+            Authenticator authenticator,
+            Endpoint.Connector remote,
+            MessageFormat format,
+            Supplier<String> clusterName,
+            BiConsumer<Shovel, Status> log) {}
+
+    private record Key(String vhost, String name) {
+        Key(Shovel shovel) {
+            this(shovel.vhost(), shovel.name());
+        }
+    }
+
+    private final Broker broker;
+    private final Wiring wiring;
+    private final Loop loop;
+    private final AtomicLong localEndpoints = new AtomicLong();
+    private final Map<Key, Worker> workers = new ConcurrentHashMap<>();
+
+    /** The workers that were told to stop. Each stays in {@link #workers} until it has, so that no successor overtakes it. */
+    private final Set<Key> stopping = new HashSet<>();
+
+    /** The shovels that another node may be running. */
+    private Set<Key> elsewhere = Set.of();
+
+    private Timer quorumCheck = Timer.NONE;
+    private boolean isStarted;
+    private boolean isPaused;
+    private boolean isClosed;
+    private boolean isReviewDue;
+    private int nextLoop;
+
+    private Shovels(Broker broker, Wiring wiring) {
+        this.broker = broker;
+        this.wiring = wiring;
+        this.loop = broker.commands().loop();
+    }
+
+    /** Gives a broker its workers, which wait for {@link #startAfter}. */
+    public static Shovels attach(Broker broker, Wiring wiring) {
+        Shovels shovels = new Shovels(broker, wiring);
+        broker.attach(shovels);
+        broker.listen(new BrokerListener() {
+            @Override
+            public void applied(Change change) {
+                shovels.follow(change);
+            }
+        });
+        return shovels;
+    }
+
+    /** Starts the workers once the catalog is up to date. */
+    @SuppressWarnings("FutureReturnValueIgnored") // A node that never catches up runs no shovels.
+    public void startAfter(CompletableFuture<?> caughtUp) {
+        caughtUp.thenRun(() -> change(() -> {
+            review(); // Notes that the existing shovels may be running elsewhere.
+            isStarted = true;
+        }));
+    }
+
+    /** Stops all workers while this node serves no clients. */
+    public void setPaused(boolean paused) {
+        change(() -> isPaused = paused);
+    }
+
+    /** Stops all workers for good, and completes when they have stopped. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller waits for it.
+    public CompletableFuture<?> close() {
+        CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+        change(() -> {
+            isClosed = true;
+            CompletableFuture.allOf(
+                            workers.values().stream().map(Worker::stopped).toArray(CompletableFuture<?>[]::new))
+                    .thenRun(() -> done.complete(null));
+        });
+        return done;
+    }
+
+    @Override
+    public @Nullable Status status(Shovel shovel) {
+        Worker worker = workers.get(new Key(shovel));
+        return worker == null ? null : worker.status();
+    }
+
+    @Override
+    public void restart(Shovel shovel) {
+        change(() -> stop(new Key(shovel)));
+    }
+
+    private void change(Runnable action) {
+        loop.submit(
+                (Runnable submitted) -> {
+                    submitted.run();
+                    reviewSoon();
+                },
+                action);
+    }
+
+    private void follow(Change change) {
+        if (change instanceof Change.ShovelSet set) {
+            stop(new Key(set.shovel()));
+            reviewSoon();
+        } else if (change instanceof Change.ShovelDeleted
+                || change instanceof Change.VhostDeleted
+                || change instanceof Change.AvailabilityChanged
+                || change instanceof Change.MemberPut
+                || change instanceof Change.MemberRemoved) {
+            reviewSoon();
+        }
+        if (change instanceof Change.UserDeleted
+                || change instanceof Change.PermissionSet
+                || change instanceof Change.PermissionCleared
+                || change instanceof Change.TopicPermissionSet
+                || change instanceof Change.VhostDeleted) {
+            workers.values().forEach(worker -> loop.send(worker.loop(), Worker::recheck, worker));
+        }
+    }
+
+    private void reviewSoon() {
+        if (!isReviewDue) {
+            isReviewDue = true;
+            loop.submit(Shovels::review, this);
+        }
+    }
+
+    /** Starts and stops workers until they match the catalog. */
+    private void review() {
+        isReviewDue = false;
+        List<Shovel> shovels = broker.catalog().shovels();
+        ClusterRecord cluster = broker.catalog().cluster();
+        boolean isCutOff = broker.commands().isCutOff();
+        boolean serves = isStarted && !isPaused && !isClosed && !isCutOff;
+        Set<Key> others = new HashSet<>();
+        Set<Key> unwanted = new HashSet<>(workers.keySet());
+        for (Shovel shovel : shovels) {
+            Key key = new Key(shovel);
+            if (!serves || !isResponsible(cluster, key)) {
+                others.add(key);
+            } else if (!unwanted.remove(key)) {
+                startWorker(shovel, elsewhere.contains(key) && cluster.size() > 1 ? TAKEOVER_MILLIS : 0);
+            }
+        }
+        unwanted.forEach(this::stop);
+        elsewhere = others;
+        quorumCheck.cancel();
+        if (!shovels.isEmpty() && cluster.size() > 0 && !isClosed) {
+            watchQuorum(isCutOff);
+        }
+    }
+
+    /** A node that is cut off does not learn that the others have taken its shovels over. */
+    private void watchQuorum(boolean wasCutOff) {
+        quorumCheck = loop.scheduleTick(
+                () -> {
+                    if (broker.commands().isCutOff() == wasCutOff) {
+                        watchQuorum(wasCutOff);
+                    } else {
+                        review();
+                    }
+                },
+                QUORUM_CHECK_MILLIS);
+    }
+
+    private boolean isResponsible(ClusterRecord cluster, Key key) {
+        return cluster.size() == 0
+                || cluster.members().stream()
+                        .map(Member::id)
+                        .filter(cluster.availability()::isEligible)
+                        .max(Comparator.comparing(node -> hash(node.value() + "/" + key.vhost + "/" + key.name)))
+                        .equals(Optional.of(broker.incarnation().node()));
+    }
+
+    private static UUID hash(String text) {
+        return UUID.nameUUIDFromBytes(text.getBytes(UTF_8));
+    }
+
+    private void startWorker(Shovel shovel, long delayMillis) {
+        nextLoop = (nextLoop + 1) % broker.loops().size();
+        Worker worker = new Worker(broker, wiring, this::open, broker.loops().get(nextLoop), shovel, loop.wallMillis());
+        workers.put(new Key(shovel), worker);
+        loop.send(worker.loop(), worker::start, delayMillis);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // It cannot fail.
+    private void stop(Key key) {
+        Worker worker = workers.get(key);
+        if (worker != null && stopping.add(key)) {
+            loop.send(worker.loop(), Worker::stop, worker);
+            worker.stopped()
+                    .thenRun(() -> change(() -> {
+                        workers.remove(key);
+                        stopping.remove(key);
+                    }));
+        }
+    }
+
+    /** Runs on a worker's loop. */
+    private Endpoint open(Endpoint.Request request, Endpoint.Owner owner) {
+        if (!request.uri().isLocal()) {
+            return wiring.remote().open(request, owner);
+        }
+        String temporaryName = "amq.gen-" + hash(broker.incarnation() + "/" + localEndpoints.incrementAndGet());
+        LocalEndpoint endpoint = new LocalEndpoint(broker, request, owner, temporaryName);
+        endpoint.open(wiring.authenticator());
+        return endpoint;
+    }
+}

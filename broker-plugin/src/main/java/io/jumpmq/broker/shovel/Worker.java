@@ -1,0 +1,365 @@
+package io.jumpmq.broker.shovel;
+
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.ShovelWorkers.State;
+import io.jumpmq.broker.ShovelWorkers.Status;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.transfer.Transfer;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one shovel on one loop. It opens the destination, then the source, and then starts a {@link Transfer}.
+ *
+ * <ul>
+ *   <li>If the destination refuses a message, as a full queue does, the worker soon sends it again.
+ *   <li>After any other failure of the destination, it reopens only that end, after {@code reconnect-delay}.
+ *   <li>After a failure of the source, it ends the transfer, and starts again after that delay.
+ * </ul>
+ */
+final class Worker implements Transfer.Listener {
+    /** How long an ending transfer waits for its confirms. The messages that have none by then are sent again later. */
+    static final long STOP_MILLIS = 2_000;
+
+    private static final long MIN_RETRY_MILLIS = 10;
+    private static final long MAX_RETRY_MILLIS = 1_000;
+
+    private final Broker broker;
+    private final Shovels.Wiring wiring;
+    private final Endpoint.Connector connector;
+    private final Loop loop;
+    private final Shovel shovel;
+    private final ShovelSettings settings;
+    private final Side source = new Side(true);
+    private final Side target = new Side(false);
+    private final Outlet outlet;
+    private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
+
+    /** The worker waits for one thing at a time: its start, a retry, a reconnect or the end of its transfer. */
+    private Timer timer = Timer.NONE;
+
+    /** Null unless the source is open. */
+    private @Nullable Transfer transfer;
+
+    private boolean isEnding;
+    private boolean isStopping;
+
+    /** The messages that earlier transfers have moved. */
+    private long forwardedBefore;
+
+    /** The value of {@link #forwarded} at which the shovel deletes itself. */
+    private long goal;
+
+    /** The last failure, until the shovel works again; otherwise empty. */
+    private String problem = "";
+
+    /** The value of {@link #forwarded} at the last failure or refusal; -1 once that is overcome. */
+    private long stalledAt = -1;
+
+    private long retryMillis = MIN_RETRY_MILLIS;
+    private boolean isStatusDue;
+    private volatile Status status;
+
+    /** @param nowMillis since 1970 */
+    Worker(
+            Broker broker,
+            Shovels.Wiring wiring,
+            Endpoint.Connector connector,
+            Loop loop,
+            Shovel shovel,
+            long nowMillis) {
+        this.broker = broker;
+        this.wiring = wiring;
+        this.connector = connector;
+        this.loop = loop;
+        this.shovel = shovel;
+        this.settings = shovel.settings();
+        this.outlet = new Outlet(shovel, settings, broker.counters().drops(), this::changed);
+        this.goal = settings.source().deleteAfterCount().orElse(Transfer.UNLIMITED);
+        this.status = new Status(
+                State.STARTING, "", nowMillis, 0, 0, 0, 0, settings.source().deleteAfterCount());
+    }
+
+    Loop loop() {
+        return loop;
+    }
+
+    /** Any thread. */
+    Status status() {
+        return status;
+    }
+
+    /** Completes when the worker has stopped, and its source has all messages back. Any thread. */
+    CompletableFuture<?> stopped() {
+        return stopped;
+    }
+
+    void start(long delayMillis) {
+        after(delayMillis, target::open);
+    }
+
+    void stop() {
+        isStopping = true;
+        end();
+    }
+
+    /** Checks the permissions of the ends in this cluster again. */
+    void recheck() {
+        for (Side side : List.of(source, target)) {
+            if (side.endpoint instanceof LocalEndpoint local) {
+                local.recheck();
+            }
+        }
+    }
+
+    private void after(long delayMillis, Runnable action) {
+        timer.cancel();
+        timer = loop.schedule(action, delayMillis);
+    }
+
+    private long forwarded() {
+        return forwardedBefore + (transfer == null ? 0 : transfer.transferred());
+    }
+
+    private void opened(Side side, long backlog) {
+        if (side.isSource && settings.source().deletesAfterQueueLength()) {
+            // After a reconnect, messages may still be returning to the queue, or some may have to be sent twice.
+            goal = Math.max(goal == Transfer.UNLIMITED ? 0 : goal, forwarded() + backlog);
+        }
+        if (!source.isOpen) {
+            source.open();
+        } else if (transfer != null) {
+            Transfer waiting = transfer;
+            attach(waiting);
+            waiting.retry();
+            waiting.resume();
+        } else if (forwarded() >= goal) {
+            end();
+        } else {
+            Transfer started = new Transfer(source.endpoint().source(), outlet, goal - forwarded(), this);
+            transfer = started;
+            attach(started);
+            started.start();
+        }
+    }
+
+    private void attach(Transfer to) {
+        FieldTable hop = Rewriter.hop(wiring.clusterName().get(), source.request(), target.request());
+        Rewriter rewriter = new Rewriter(loop, wiring.format(), settings.target(), hop);
+        outlet.attach(target.endpoint().target(source.endpoint().isThisCluster(), rewriter), to);
+        if (to.held() == 0) {
+            problem = ""; // Otherwise the same message may fail again, so the status waits for its answer.
+        }
+        changed();
+    }
+
+    @Override
+    public void failed(String reason) {
+        if (!outlet.isAttached()) {
+            return;
+        }
+        String failure = outlet.failure();
+        if (failure != null) {
+            target.lost("a message was not accepted: " + failure);
+            return;
+        }
+        retryMillis = stalledAt == forwarded() ? Math.min(2 * retryMillis, MAX_RETRY_MILLIS) : MIN_RETRY_MILLIS;
+        stalledAt = forwarded();
+        problem = "";
+        after(retryMillis, Objects.requireNonNull(transfer)::retry);
+    }
+
+    private void lost(Side side, String reason) {
+        if (!isEnding) {
+            note(reason);
+        }
+        if (!side.isSource) {
+            outlet.detach();
+            target.close();
+        }
+        if (side.isSource || transfer == null || isEnding || settings.reconnectDelaySeconds() == 0) {
+            end();
+        } else {
+            reconnect();
+        }
+    }
+
+    private void note(String reason) {
+        problem = reason.replaceAll("\\p{Cc}", "?"); // It may quote another broker.
+        stalledAt = forwarded();
+        changed();
+    }
+
+    private void reconnect() {
+        after(settings.reconnectDelaySeconds() * 1000L, target::open);
+    }
+
+    private void end() {
+        if (transfer == null) {
+            ended(null);
+        } else if (!isEnding) {
+            isEnding = true;
+            after(STOP_MILLIS, outlet::detach);
+            if (!target.isOpen) {
+                target.close(); // It may be reconnecting.
+            }
+            transfer.stop();
+        }
+    }
+
+    @Override
+    public void ended(@Nullable AmqpException cause) {
+        if (cause != null && !isEnding) {
+            note(source.describe(String.valueOf(cause.getMessage())));
+        }
+        forwardedBefore = forwarded();
+        transfer = null;
+        isEnding = false;
+        timer.cancel();
+        outlet.detach();
+        source.close();
+        target.close();
+        changed();
+        if (isStopping) {
+            stopped.complete(null);
+        } else if (forwardedBefore >= goal) {
+            finish();
+        } else if (settings.reconnectDelaySeconds() > 0) {
+            reconnect();
+        }
+    }
+
+    /** Deletes the shovel, which then stops this worker. */
+    private void finish() {
+        broker.commands().submit(loop, new Command.FinishShovel(shovel), "", false, outcome -> {
+            if (outcome.failure() != null && !isStopping) {
+                after(MAX_RETRY_MILLIS, this::finish);
+            }
+        });
+    }
+
+    private void changed() {
+        if (!isStatusDue) {
+            isStatusDue = true;
+            loop.atTurnEnd(this::publishStatus);
+        }
+    }
+
+    private void publishStatus() {
+        isStatusDue = false;
+        long forwarded = forwarded();
+        if (outlet.isAttached() && !isEnding && (forwarded > stalledAt || outlet.isBlocked() || held() == 0)) {
+            problem = "";
+            stalledAt = -1;
+        }
+        Status before = status;
+        State state = state();
+        status = new Status(
+                state,
+                problem,
+                state == before.state() ? before.sinceMillis() : loop.wallMillis(),
+                source.uri,
+                target.uri,
+                forwarded,
+                held(),
+                goal == Transfer.UNLIMITED ? OptionalLong.empty() : OptionalLong.of(goal - forwarded));
+        if (!problem.equals(before.reason()) || (before.state() == State.STARTING && state != State.STARTING)) {
+            wiring.log().accept(shovel, status);
+        }
+    }
+
+    private int held() {
+        return transfer == null ? 0 : transfer.held();
+    }
+
+    private State state() {
+        if (!problem.isEmpty()) {
+            return State.TERMINATED;
+        } else if (!outlet.isAttached()) {
+            return status.state();
+        } else if (target.endpoint().hasAlarm()) {
+            return State.BLOCKED;
+        }
+        return outlet.isBlocked() || stalledAt >= 0 ? State.FLOW : State.RUNNING;
+    }
+
+    /** The source or the destination. It tries its URIs in their order, and fails when none of them works. */
+    private final class Side implements Endpoint.Owner {
+        private final boolean isSource;
+        private @Nullable Endpoint endpoint;
+        private int uri;
+        private boolean isOpen;
+
+        Side(boolean isSource) {
+            this.isSource = isSource;
+        }
+
+        private List<ShovelUri> uris() {
+            return (isSource ? settings.source().end() : settings.target().end()).uris();
+        }
+
+        Endpoint.Request request() {
+            return new Endpoint.Request(loop, shovel, settings, isSource, uris().get(uri));
+        }
+
+        Endpoint endpoint() {
+            return Objects.requireNonNull(endpoint);
+        }
+
+        String describe(String reason) {
+            return (isSource ? "source " : "destination ") + uris().get(uri) + ": " + reason;
+        }
+
+        void open() {
+            open(0);
+        }
+
+        private void open(int index) {
+            close();
+            uri = index;
+            try {
+                endpoint = connector.open(request(), this);
+            } catch (AmqpException e) {
+                lost(String.valueOf(e.getMessage()));
+            }
+        }
+
+        @Override
+        public void opened(long backlog) {
+            isOpen = true;
+            Worker.this.opened(this, backlog);
+        }
+
+        @Override
+        public void lost(String reason) {
+            if (!isOpen && uri + 1 < uris().size()) {
+                open(uri + 1);
+            } else {
+                Worker.this.lost(this, describe(reason));
+            }
+        }
+
+        @Override
+        public void alarmChanged() {
+            changed();
+        }
+
+        void close() {
+            isOpen = false;
+            if (endpoint != null) {
+                endpoint.close();
+                endpoint = null;
+            }
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package io.jumpmq.app;
+
+import static io.jumpmq.app.ShovelSite.PARAMETER;
+import static io.jumpmq.app.ShovelSite.STATUS;
+import static io.jumpmq.app.ShovelSite.numbers;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.GetResponse;
+import io.jumpmq.management.Api;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Shovels within one broker. Most tests run twice: with direct ends, and with ends that connect to the broker's port. */
+class ShovelTest {
+    private static final String A_TO_B = "'src-queue': 'a', 'dest-queue': 'b'";
+
+    private JumpMq broker;
+    private ShovelSite site;
+
+    private static JumpMq.Builder builder() {
+        return JumpMq.builder().host("127.0.0.1").port(0).management(0).threads(2);
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        start(builder());
+        site.queue("a", Map.of());
+    }
+
+    private void start(JumpMq.Builder builder) throws Exception {
+        broker = builder.start();
+        site = new ShovelSite(broker.uri(), Api.of(broker));
+    }
+
+    @AfterEach
+    void stop() {
+        site.close();
+        broker.close();
+    }
+
+    private void declare(boolean connects, String keys) {
+        String uri = connects ? broker.uri() : "amqp://";
+        ShovelSite.declare(site.api, uri, uri, keys);
+    }
+
+    private void awaitDeletion() {
+        await().until(() -> site.api.get(PARAMETER).status() == 404);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void itDeclaresItsQueueAndMovesMessagesInOrder(boolean connects) throws Exception {
+        site.publish("", "a", 0, 200);
+        declare(connects, A_TO_B + ", 'src-prefetch-count': 7, 'dest-queue-args': {'x-max-priority': 3}");
+        site.awaitStatus("state", "running");
+        site.publish("", "a", 200, 300);
+
+        assertThat(site.take("b", 300)).isEqualTo(numbers(0, 300));
+        assertThat(site.awaitStatus("forwarded", "300").path("pending").asInt(-1))
+                .isZero();
+        assertThat(site.api
+                        .get("queues/%2F/b")
+                        .json()
+                        .at("/arguments/x-max-priority")
+                        .asInt())
+                .isEqualTo(3);
+        site.api.delete(PARAMETER).expect(204);
+        await().until(() -> site.channel.consumerCount("a") == 0);
+        assertThat(site.channel.messageCount("a")).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void anExchangeSourceKeepsTheKeyAndAddsPropertiesAndHeaders(boolean connects) throws Exception {
+        site.channel.queueBind("a", "amq.direct", "eu.order");
+        declare(connects, """
+            'src-exchange': 'amq.topic', 'src-exchange-key': 'eu.*', 'dest-exchange': 'amq.direct',
+            'dest-publish-properties': {'app_id': 'shovel'}, 'dest-add-forward-headers': true,
+            'dest-add-timestamp-header': true""");
+        site.awaitStatus("state", "running");
+        site.publish("amq.topic", "us.order", 0, 1);
+        site.publish("amq.topic", "eu.order", 1, 2);
+
+        GetResponse got = site.next("a");
+        AMQP.BasicProperties properties = got.getProps();
+        assertThat(List.of(got.getEnvelope().getRoutingKey(), properties.getMessageId(), properties.getAppId()))
+                .containsExactly("eu.order", "1", "shovel");
+        assertThat(properties.getHeaders()).containsOnlyKeys("x-shovelled", "x-shovelled-timestamp");
+        assertThat(properties.getHeaders().get("x-shovelled").toString())
+                .contains("shovel-name=s")
+                .doesNotContain("guest");
+        site.api.delete(PARAMETER).expect(204);
+        await().until(() -> site.api.get("queues").json().size() == 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void itDeletesItselfAfterANumberOfMessagesOrTheQueueLength(boolean connects) throws Exception {
+        site.publish("", "a", 0, 50);
+        declare(connects, A_TO_B + ", 'src-delete-after': 20");
+        awaitDeletion();
+        assertThat(site.take("b", 20)).isEqualTo(numbers(0, 20));
+        site.awaitReady("a", 30);
+
+        declare(connects, A_TO_B + ", 'src-delete-after': 'queue-length'");
+        awaitDeletion();
+        assertThat(site.take("b", 30)).isEqualTo(numbers(20, 50));
+        declare(connects, A_TO_B + ", 'src-delete-after': 'queue-length'");
+        awaitDeletion();
+        site.awaitReady("b", 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void anUnroutableMessageWaitsUnlessTheAckModeAllowsLoss(boolean connects) throws Exception {
+        String keys = "'src-queue': 'a', 'dest-exchange': 'amq.direct', 'dest-exchange-key': 'k'";
+        site.queue("b", Map.of());
+        site.publish("", "a", 0, 5);
+        declare(connects, keys + ", 'ack-mode': 'on-publish', 'src-delete-after': 2");
+        awaitDeletion();
+
+        declare(connects, keys);
+        site.awaitStatus("reason", "no queue takes it");
+        site.channel.queueBind("b", "amq.direct", "k");
+        assertThat(site.take("b", 3)).isEqualTo(numbers(2, 5));
+        site.awaitStatus("state", "running");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void aFullDestinationSlowsTheShovelAndLosesNothing(boolean connects) throws Exception {
+        site.queue("b", Map.of("x-max-length", 10, "x-overflow", "reject-publish"));
+        site.publish("", "a", 0, 30);
+        declare(connects, A_TO_B);
+        site.awaitStatus("state", "flow");
+
+        List<Integer> taken = site.take("b", 30);
+        assertThat(connects ? taken.stream().sorted().toList() : taken).isEqualTo(numbers(0, 30));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void deduplicationDoesNotDiscardAMessageThatReturnsToItsQueue(boolean connects) throws Exception {
+        site.queue("b", Map.of("x-deduplication-window", 60_000));
+        site.publish("", "b", 0, 5);
+        declare(connects, "'src-queue': 'b', 'dest-queue': 'b', 'src-delete-after': 'queue-length'");
+        awaitDeletion();
+
+        site.awaitReady("b", 5);
+        assertThat(site.next("b").getProps().getHeaders()).isNullOrEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false})
+    void aMissingPredeclaredQueueStopsItUntilARestart(boolean connects) throws Exception {
+        site.publish("", "a", 0, 1);
+        declare(connects, A_TO_B + ", 'dest-predeclared': true, 'reconnect-delay': 0");
+        site.awaitStatus("reason", "no queue 'b'");
+        site.queue("b", Map.of());
+        site.api.delete(STATUS + "/restart").expect(204);
+        assertThat(site.take("b", 1)).containsExactly(0);
+
+        site.channel.queueDelete("a");
+        site.awaitStatus("state", "terminated");
+    }
+
+    @Test
+    void itHasTheCurrentPermissionsOfItsDeclarer() throws Exception {
+        site.api
+                .put("users/ann", "{\"password\": \"secret\", \"tags\": \"policymaker\"}")
+                .expect(201);
+        broker.setPermissions("/", "ann", "b", "", "a");
+        site.publish("", "a", 0, 1);
+        ShovelSite.declare(site.api.as("ann", "secret"), "amqp://", "amqp://", A_TO_B);
+        site.awaitStatus("reason", "access to exchange 'amq.default' in vhost '/' refused for user 'ann'");
+
+        broker.setPermissions("/", "ann", "b", "amq.default", "a");
+        site.awaitStatus("forwarded", "1");
+        broker.setPermissions("/", "ann", "b", "amq.default", "");
+        site.awaitStatus("reason", "access to queue 'a'");
+
+        ShovelSite.declare(site.api, "amqp://ann:wrong@", "amqp://", A_TO_B);
+        site.awaitStatus("reason", "the login was refused");
+    }
+
+    @Test
+    void deletingItsVirtualHostStopsIt() throws Exception {
+        site.api.put("vhosts/other", "{}").expect(201);
+        site.api.put("parameters/shovel/other/s", """
+            {"value": {"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}}""").expect(201);
+        await().until(() -> site.channel.consumerCount("a") == 1);
+        site.api.delete("vhosts/other").expect(204);
+        await().until(() -> site.channel.consumerCount("a") == 0);
+    }
+
+    @Test
+    void anImportedShovelRunsAlsoAfterARestart(@TempDir Path folder) throws Exception {
+        declare(false, A_TO_B);
+        byte[] definitions = site.api.get("definitions").response().body();
+        stop();
+        start(builder().dataDirectory(folder).definitions(definitions));
+        site.awaitStatus("state", "running");
+        site.publish("", "a", 0, 500);
+        stop();
+
+        start(builder().dataDirectory(folder));
+        assertThat(site.take("b", 500)).isEqualTo(numbers(0, 500));
+        site.awaitReady("b", 0);
+    }
+}
