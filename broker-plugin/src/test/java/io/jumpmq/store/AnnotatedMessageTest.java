@@ -22,7 +22,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** What a client has noted on a message is there after a crash, too, and takes nobody's place. */
+/** A client's annotation of a message survives a crash, and does not affect other messages. */
 class AnnotatedMessageTest {
     private static final long NOW_MILLIS = 1_000_000;
 
@@ -61,7 +61,7 @@ class AnnotatedMessageTest {
         return node.vhost().requireQueue("q").port();
     }
 
-    /** Has something done by the loop of a client. */
+    /** Runs an action on a client's loop. */
     private void tell(Consumer<Loop> what) {
         Loop loop = node.loops().get(0);
         loop.run(() -> what.accept(loop));
@@ -81,7 +81,7 @@ class AnnotatedMessageTest {
     }
 
     @Test
-    void itSaysSoAfterACrash() throws Exception {
+    void aRequeuedMessageKeepsItsAnnotationAfterACrash() throws Exception {
         for (String body : List.of("a", "b")) {
             tell(loop -> queue().publish(loop, new Message("", new byte[0], header("first"), body.getBytes(UTF_8))));
         }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Backups of a store that goes on writing and compacting. */
+/** Backups of a store that keeps writing and compacting. */
 class BackupTest {
     private final SteppedReplica node = new SteppedReplica();
     private final SimulatedDisk catalog = new SimulatedDisk();
@@ -24,7 +24,7 @@ class BackupTest {
 
     BackupTest() throws IOException {}
 
-    /** Every 25th message stays, so that compaction has to carry it. */
+    /** Publishes and deletes messages. Every 25th message stays, so that compaction has to copy it. */
     private void work(int count) {
         for (int i = 0; i < count; i++) {
             long position = next++;
@@ -54,7 +54,7 @@ class BackupTest {
     }
 
     @Test
-    void anInterruptedCopyDoesNotStart() throws IOException {
+    void aStoreRefusesToStartFromAnInterruptedCopy() throws IOException {
         work(40);
         Backup backup = node.store.messages().backup();
         for (int files = 1; files < backup.files().size(); files++) {

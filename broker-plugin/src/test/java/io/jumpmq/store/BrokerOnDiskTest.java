@@ -6,16 +6,16 @@ import io.jumpmq.simulation.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Many a {@link BrokerStory}. */
+/** Runs {@link BrokerStory} with many seeds. */
 class BrokerOnDiskTest {
     @Test
-    void whatWasPromisedSurvives() {
+    void confirmedMessagesSurviveRandomFailures() {
         run(Seeds.from(1, 60));
     }
 
     @Test
     @Tag("long")
-    void whatWasPromisedSurvivesInTheLongRun() {
+    void confirmedMessagesSurviveRandomFailuresWithManySeeds() {
         run(Seeds.from(100_000, 5_000));
     }
 

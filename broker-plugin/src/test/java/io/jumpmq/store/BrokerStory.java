@@ -41,18 +41,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole broker over its store, under clients that publish, consume, settle, purge, delete and vanish at random, until the
- * power goes at a random step, the disk fails at a random call, or the broker stops in order. Then what is on the disk,
- * and later what clients get of it, is compared with a ledger:
+ * A seeded test of a whole broker with its store. Clients publish, consume, settle, purge, delete and disconnect at
+ * random, until the power fails at a random step, the disk fails at a random call, or the broker shuts down cleanly.
+ * The disk's contents, and later the deliveries, are then compared with a ledger:
  *
  * <ul>
- *   <li>what was confirmed is there, in its queue or, where it may have died, among the dead letters;
- *   <li>nothing is there that nobody published, nothing twice, and nothing that was gone before;
- *   <li>after a stop in order nothing acknowledged is there, and all that was not is: what was acknowledged counts when
- *       something asked for afterwards was answered;
- *   <li>what one publisher sent keeps its order in each queue;
- *   <li>what was delivered before says so, what was not does not, and a quorum queue's delivery counts do not sink;
- *   <li>nothing that has expired is delivered.
+ * <li>Every confirmed message is in its queue or, if it may have been dead-lettered, in the dead-letter queue.
+ * <li>No message is invented or duplicated, and none returns that was gone at the last check.
+ * <li>After a clean shutdown, exactly the unacknowledged messages remain. An acknowledgement counts once a later
+ *     request of the same client has been answered.
+ * <li>One publisher's messages keep their order in each queue.
+ * <li>The redelivered flag is correct, and a quorum queue's delivery counts never decrease.
+ * <li>No expired message is delivered.
  * </ul>
  */
 final class BrokerStory extends Story {
@@ -66,8 +66,8 @@ final class BrokerStory extends Story {
     private static final int TX = 2;
     private static final int CONSUMES = 3;
 
-    /** The queues that there are, one for each set of rules that does something of its own with messages. */
-    @SuppressWarnings("ImmutableEnumChecker") // Tables do not change; they only do not say so.
+    /** The test's queues, one for each set of arguments that treats messages differently. */
+    @SuppressWarnings("ImmutableEnumChecker") // Field tables are immutable, but not annotated as such.
     private enum Kind {
         PLAIN(true, Map.of()),
         DYING(true, Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "DEAD")),
@@ -123,26 +123,26 @@ final class BrokerStory extends Story {
         final boolean persistent;
         long expiresAtMillis;
 
-        /** The broker has promised to keep it. */
+        /** The broker has confirmed the message and must keep it. */
         boolean kept;
 
-        /** Somebody has asked for what makes it go. */
+        /** A client has requested something that may remove the message. */
         boolean mayBeGone;
 
-        /** It has been acknowledged; when everything has settled, it must not be there. */
+        /** The message was acknowledged, so it must be gone once the broker is idle. */
         boolean acknowledged;
 
-        /** Whether the broker has taken it, nobody was told. */
+        /** The publisher never learned whether the broker accepted the message. */
         boolean uncertain;
 
         boolean delivered;
 
-        /** It may have been delivered, unseen. */
+        /** The message may have been delivered to a client that never saw it. */
         boolean perhapsDelivered;
 
         int returns;
 
-        /** For so long an alarm may have kept it from its queue, where its time begins. */
+        /** How long an alarm may have delayed the message before it reached its queue, where its TTL starts. */
         long heldMillis;
 
         @Nullable Client holder;
@@ -154,12 +154,15 @@ final class BrokerStory extends Story {
             this.expiresAtMillis = expiresAtMillis;
         }
 
-        /** A quorum queue keeps everything. */
+        /** A quorum queue persists every message. */
         boolean isPersistent() {
             return queue.durable && (persistent || queue == Kind.QUORUM);
         }
 
-        /** It has come back, or is rejected. Dead letters are in a classic queue, which keeps what is persistent. */
+        /**
+         * Notes a requeue or a rejection. A transient message may then be lost, because the dead-letter queue is a
+         * classic queue.
+         */
         void mayDie() {
             mayBeGone |= !persistent && queue == Kind.QUORUM;
         }
@@ -170,10 +173,12 @@ final class BrokerStory extends Story {
         }
     }
 
-    /** Something delivered and not settled. */
+    /** An unsettled delivery. */
     private record Held(long tag, Copy copy, boolean dead) {}
 
-    /** For what happens to copies of the disks: it must not change the story. */
+    /**
+     * A separate generator for damage to copies of the disks, so that the damage does not change the rest of the run.
+     */
     private final SplittableRandom damage;
 
     private SimulatedDisk catalogDisk = new SimulatedDisk();
@@ -184,23 +189,23 @@ final class BrokerStory extends Story {
     private final Set<Kind> unstable = new HashSet<>();
     private final List<Client> clients = new ArrayList<>();
 
-    /** Those that have hung up, which not all need know yet: what they asked for may still be done for them. */
+    /** Clients that have disconnected. The broker may still carry out their last requests. */
     private final List<Client> leaving = new ArrayList<>();
 
     private int lives;
 
-    /** Whether a life began with all that was in the life before. */
+    /** Whether the current incarnation started after a clean shutdown. */
     private boolean startedClean = true;
 
     private SimulatedNode node;
 
-    @SuppressWarnings("NullAway.Init") // Each life begins with a node.
+    @SuppressWarnings("NullAway.Init") // Each incarnation creates its node first.
     BrokerStory(long seed) {
         super(seed);
         this.damage = new SplittableRandom(~seed);
     }
 
-    // One story: several lives of a broker on the same disks.
+    // Runs several incarnations of a broker on the same disks.
 
     @Override
     protected void run() throws IOException {
@@ -221,7 +226,7 @@ final class BrokerStory extends Story {
                 operate();
                 pass(random.nextInt(8));
             }
-            pass(random.nextInt(20)); // Nobody may be told anything wrong after a failure, either.
+            pass(random.nextInt(20)); // The broker must not give false answers after a failure either.
             if (!node.isBroken() && random.nextInt(3) == 0) {
                 drain();
             }
@@ -233,7 +238,7 @@ final class BrokerStory extends Story {
         }
     }
 
-    /** Starts on what is on the disks; sometimes the power goes before that is done. */
+    /** Starts the broker on the disks. Sometimes the power fails during the start. */
     private void open() throws IOException {
         while (random.nextInt(4) == 0) {
             messageDisk.failAfter(random.nextInt(12));
@@ -262,7 +267,7 @@ final class BrokerStory extends Story {
 
     private void powerLoss() {
         if ((catalogDisk.hasFired() || messageDisk.hasFired()) && random.nextInt(4) > 0) {
-            counts.add("restarts after a failed flush"); // Without a reboot, as a service manager does it.
+            counts.add("restarts after a failed flush"); // A restart without a reboot, as by a service manager.
             catalogDisk = catalogDisk.kill();
             messageDisk = messageDisk.kill();
             return;
@@ -286,7 +291,7 @@ final class BrokerStory extends Story {
 
     private void stop() {
         trace("stop");
-        if (random.nextBoolean()) { // Else in the middle of everything.
+        if (random.nextBoolean()) { // Otherwise the broker stops under load.
             settle();
             clients.forEach(Client::cancelAll);
             settle();
@@ -304,7 +309,7 @@ final class BrokerStory extends Story {
             }
             assertThat(node.failures()).isEmpty();
             if (!node.isBroken()) {
-                powerLoss(); // Of which it was told nothing: it had stopped.
+                powerLoss(); // A power loss after a clean shutdown must change nothing.
                 leaving.clear();
                 startedClean = true;
                 return;
@@ -338,9 +343,9 @@ final class BrokerStory extends Story {
         assertThat(unstable.isEmpty() || node.isBroken()).isTrue();
     }
 
-    // What is on the disks.
+    // Checks of the disks.
 
-    /** Compares what is on the message disk with the ledger; from then on, the ledger is what is there. */
+    /** Compares the message disk with the ledger, and then resets the ledger to the disk's contents. */
     private void check() throws IOException {
         SimulatedDisk copyOfDisk = messageDisk.kill();
         MessageSegments log =
@@ -420,7 +425,7 @@ final class BrokerStory extends Story {
         return names;
     }
 
-    /** What a dead letter was. */
+    /** Finds the original of a dead letter. */
     private Copy origin(MessageProperties properties, String body) {
         FieldTable headers = Objects.requireNonNull(properties.headers());
         Kind queue = Kind.valueOf(String.valueOf(headers.get("x-first-death-queue")));
@@ -443,7 +448,7 @@ final class BrokerStory extends Story {
         return name + ":" + size + ":" + "x".repeat(size);
     }
 
-    // What happens.
+    // Random operations.
 
     private void pass(int steps) {
         for (int i = 0; i < steps && node.step(); i++) {
@@ -527,7 +532,7 @@ final class BrokerStory extends Story {
         node.settle();
         leaving.clear();
         hear();
-        // Who had to pause publishes meanwhile, and that may be held back in its turn.
+        // A blocked publisher sends its messages now, and write-behind may delay their confirms again.
         for (int waits = 0;
                 waits < MAX_WAITS && !node.isBroken() && clients.stream().anyMatch(Client::awaitsConfirms);
                 waits++) {
@@ -544,9 +549,12 @@ final class BrokerStory extends Story {
     private void advance(long millis) {
         settle();
         if (millis < 0) {
-            elapse(SimulatedNode.WRITE_BEHIND_MILLIS); // Timers here would go back with the clock, unlike real ones.
+            elapse(
+                    SimulatedNode
+                            .WRITE_BEHIND_MILLIS); // Fires pending timers, because simulated timers follow the clock
+                                                   // backwards.
             if (clients.stream().anyMatch(client -> client.peer.isHeldByAlarm())) {
-                return; // Its messages would arrive before they were sent.
+                return; // The blocked messages would arrive before they were sent.
             }
         }
         elapse(millis);
@@ -559,8 +567,8 @@ final class BrokerStory extends Story {
         hear();
     }
 
-    /** Changes what DYING does with messages, which it loses none of. */
-    @SuppressWarnings("FutureReturnValueIgnored") // What is refused changes nothing, and what is lost is not promised.
+    /** Changes the policy of the queue DYING, which must not lose any message. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The test allows the change to be refused or lost.
     private void changePolicy() {
         Map<String, Object> definition = random.nextBoolean()
                 ? Map.of("message-ttl", 2_000L)
@@ -572,7 +580,7 @@ final class BrokerStory extends Story {
         node.broker().commands().administer(List.of(command));
     }
 
-    /** Everything that is there is taken out, and it is what has to be. */
+    /** Consumes all remaining messages and compares them with the ledger. */
     private void drain() {
         trace("drain");
         settle();
@@ -580,7 +588,7 @@ final class BrokerStory extends Story {
         clients.clear();
         settle();
         if (!node.isBroken()) {
-            declare(); // One may have been deleted by who was gone before it could declare it again.
+            declare(); // A client may have deleted a queue and disconnected before declaring it again.
         }
         if (node.isBroken()) {
             return;
@@ -605,7 +613,7 @@ final class BrokerStory extends Story {
         got.values().forEach(copies -> copies.forEach(copy -> copy.mayBeGone = true));
     }
 
-    // A client, and what it knows.
+    // A client and its view of the broker.
 
     private final class Client implements SimulatedClient.Listener {
         final ConfirmLedger.Account account = ledger.openAccount();
@@ -614,10 +622,10 @@ final class BrokerStory extends Story {
                 node, id, node.loops().get(random.nextInt(node.loops().size())), this);
         final Map<String, List<Copy>> unconfirmed = new HashMap<>();
         final List<Held> held = new ArrayList<>();
-        /** In their order, but for those of which it knows that the broker has heard it. */
+        /** The acknowledged messages, in order, that the broker is not yet known to have processed. */
         final ArrayDeque<Copy> acknowledged = new ArrayDeque<>();
 
-        /** How many acknowledgements there were before each question that is not answered yet. */
+        /** For each unanswered request, the number of acknowledgements that were sent before it. */
         final ArrayDeque<Integer> questions = new ArrayDeque<>();
 
         final List<Copy> published = new ArrayList<>();
@@ -628,7 +636,7 @@ final class BrokerStory extends Story {
         final List<Kind> declaring = new ArrayList<>();
         final Map<Kind, Integer> consuming = new EnumMap<>(Kind.class);
 
-        /** The queues that it has ever asked for messages. */
+        /** The queues that this client has ever consumed or fetched from. */
         final Set<Kind> asked = EnumSet.noneOf(Kind.class);
 
         final PublishersOrder firstDeliveries = new PublishersOrder();
@@ -649,7 +657,7 @@ final class BrokerStory extends Story {
             ask();
         }
 
-        /** Something that is answered after all that it has sent before was heard. */
+        /** Sends a request whose answer proves that the broker has processed all earlier commands. */
         private void ask() {
             questions.add(acknowledgements);
             peer.send(CONSUMES, new Method.BasicQos(0, 1 + random.nextInt(10), false));
@@ -676,7 +684,7 @@ final class BrokerStory extends Story {
             if (FANNED_OUT.contains(kind)) {
                 peer.send(CONFIRMS, new Method.QueueBind(kind.name(), ALL, "", false, FieldTable.EMPTY));
             }
-            peer.send(CONFIRMS, declare); // When this is answered, it is bound, too.
+            peer.send(CONFIRMS, declare); // Its answer proves that the binding exists too.
             declaring.add(kind);
             declaring.add(kind);
         }
@@ -692,7 +700,7 @@ final class BrokerStory extends Story {
             trace("purge " + kind);
             copies(kind).values().forEach(copy -> copy.mayBeGone = true);
             peer.send(CONFIRMS, new Method.QueuePurge(kind.name(), false));
-            declare(kind); // What is published until that is answered may be purged, too.
+            declare(kind); // Messages published before this is answered may be purged too.
         }
 
         void publish(int channel, Kind kind) {
@@ -743,7 +751,7 @@ final class BrokerStory extends Story {
                     null,
                     null);
             int size = switch (random.nextInt(60)) {
-                case 0 -> 70_000; // More than a segment, and than what the writing thread flushes itself.
+                case 0 -> 70_000; // Larger than a segment, and than a round that the writing thread flushes itself.
                 case 1, 2, 3, 4, 5 -> random.nextInt(20_000);
                 default -> random.nextInt(600);
             };
@@ -802,7 +810,7 @@ final class BrokerStory extends Story {
             one.copy.mayDie();
             switch (how.nextInt(4)) {
                 case 0 -> {
-                    if (!one.dead) { // Else a crash may have left the original, which has not come back.
+                    if (!one.dead) { // A dead letter's requeue does not count for an original that a crash left.
                         one.copy.returns++;
                     }
                     peer.send(CONSUMES, new Method.BasicNack(one.tag, false, true));
@@ -842,7 +850,7 @@ final class BrokerStory extends Story {
             }
         }
 
-        /** Everything has had its time: no question is open, unless an alarm keeps the broker from them. */
+        /** Checks that every request has been answered, unless an alarm blocks the connection. */
         void requireSettled() {
             if (peer.isHeldByAlarm()) {
                 return;
@@ -861,7 +869,7 @@ final class BrokerStory extends Story {
             List.copyOf(consuming.keySet()).forEach(this::consume);
         }
 
-        /** Hangs up when it has heard everything, and nothing more can be delivered to it. */
+        /** Disconnects once the client has read everything and can receive no further delivery. */
         void leave() {
             if (peer.isHeldByAlarm()) {
                 hangUp();
@@ -881,12 +889,14 @@ final class BrokerStory extends Story {
                 one.copy.holder = null;
             }
             published.forEach(copy -> copy.uncertain |= !copy.kept);
-            acknowledged.forEach(copy -> copy.acknowledged = false); // Unless it has been heard.
+            acknowledged.forEach(copy -> copy.acknowledged = false); // The broker may not have received these.
             forEach(this::mayTake);
             leaving.add(this);
         }
 
-        /** This may have been delivered to it, or may yet be, and come back; it hears nothing any more. */
+        /**
+         * Notes that a message may have been, or may still be, delivered to this disconnected client and then requeued.
+         */
         private void mayTake(Copy copy) {
             if (asked.contains(copy.queue)) {
                 copy.perhapsDelivered = true;
@@ -991,12 +1001,12 @@ final class BrokerStory extends Story {
             if (!dead) {
                 Client holder = copy.holder;
                 if (holder != null && holder != this) {
-                    holder.peer.listen(); // Its channel may be closed, which it has not heard.
+                    holder.peer.listen(); // Its channel may have been closed without its noticing.
                     copy.holder = holder.lost ? null : holder;
                 }
                 for (Client other : clients) {
                     if (other != this && other.acknowledged.contains(copy)) {
-                        other.peer.listen(); // The same may have made its acknowledgement void.
+                        other.peer.listen(); // A closed channel may have voided its acknowledgement.
                         copy.acknowledged &= !other.lost;
                     }
                 }
@@ -1038,7 +1048,7 @@ final class BrokerStory extends Story {
             }
         }
 
-        /** Order holds among messages of one rank. */
+        /** The effective priority. Order is guaranteed only among messages of the same rank. */
         private static int rank(Kind queue, int priority) {
             return switch (queue) {
                 case RANKED -> Math.min(3, priority);
@@ -1047,7 +1057,7 @@ final class BrokerStory extends Story {
             };
         }
 
-        /** Among what one publisher sent and nobody has seen before. */
+        /** Checks the order among one publisher's messages that are delivered for the first time. */
         private void requireOrder(Copy copy, boolean redelivered, SimulatedClient.Content content, String how) {
             if (!redelivered) {
                 int rank = rank(

@@ -40,7 +40,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The data directory of a node that belongs to a cluster: its parts belong together, and a node without its vote is another one. */
+/**
+ * The data directory of a cluster member. Its parts must match, and a node that has lost its Raft vote must get a new
+ * identity.
+ */
 class ClusterDirectoryTest {
     private static final Incarnation OTHER = new Incarnation(NodeId.of(8, 8), 5);
 
@@ -60,7 +63,7 @@ class ClusterDirectoryTest {
                 failures::add);
     }
 
-    /** One that was a member, and stopped. */
+    /** The disks of a cluster member that has stopped. */
     private StoreDisks member() throws IOException {
         StoreDisks disks = new StoreDisks(new SimulatedDisk(), new SimulatedDisk(), new SimulatedDisk());
         DiskStore store = open(disks);
@@ -99,7 +102,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void aMemberStartsAgainAmongOthers() throws IOException {
+    void aMembersDirectoryOpensAgainWithANewIncarnation() throws IOException {
         StoreDisks disks = member();
         assertThat(check(disks)).isEmpty();
         DiskStore store = open(disks);
@@ -108,7 +111,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void aDirectoryInPartsIsRefused() throws IOException {
+    void aDirectoryWithMissingOrForeignPartsIsRefused() throws IOException {
         StoreDisks disks = member();
         StoreDisks other = member();
         SimulatedDisk none = new SimulatedDisk();
@@ -129,7 +132,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void withoutItsVoteARepairedNodeIsAnotherAndKeepsItsQueues() throws IOException {
+    void aRepairedNodeWithoutItsVoteGetsANewIdentityAndKeepsItsQueues() throws IOException {
         StoreDisks disks = member();
         NodeId before = IncarnationFile.read(disks.catalog()).node();
         disks.consensus().delete(Segment.name(1));
@@ -156,7 +159,10 @@ class ClusterDirectoryTest {
                 new ReplicaSet(List.of(replicas), OTHER, 1, inSync, 1, 2, 1, 0, 0, null, null, false, List.of(), null));
     }
 
-    /** A member that follows queue "there" under the id 7, with a message of each of these ids. */
+    /**
+     * The disks of a member that has a replica of queue "there" with the id 7, and one message for each of these queue
+     * ids.
+     */
     private StoreDisks follower(long... ids) throws IOException {
         StoreDisks disks = member();
         DiskStore store = open(disks);

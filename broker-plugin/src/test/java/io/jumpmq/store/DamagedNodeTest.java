@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A node goes on with messages that cannot be read: they are set aside and reported, whatever is read, acknowledged, purged,
- * deleted, published and given back behind them, and all others stay as they were.
+ * A node keeps running with unreadable messages. It quarantines and reports them, and all other messages stay intact
+ * while clients consume, acknowledge, purge, delete and publish, and while the store compacts.
  */
 class DamagedNodeTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
@@ -39,7 +39,7 @@ class DamagedNodeTest {
 
     @Test
     @Tag("long")
-    void damagedMessagesHarmNoOthersInTheLongRun() {
+    void damagedMessagesHarmNoOthersWithManySeeds() {
         run(100_000, 20_000);
     }
 
@@ -69,10 +69,10 @@ class DamagedNodeTest {
         private final TreeMap<Long, String> outstanding = new TreeMap<>();
         private final Set<String> there = new HashSet<>();
 
-        /** Acknowledged or purged, which a process that is killed may forget. */
+        /** Acknowledged or purged messages, which may return after the process is killed. */
         private final Set<String> perhapsThere = new HashSet<>();
 
-        /** What the client has and has not acknowledged. */
+        /** The client's unacknowledged deliveries. */
         private final Set<String> held = new HashSet<>();
 
         private final Set<String> found = new HashSet<>();
@@ -82,7 +82,7 @@ class DamagedNodeTest {
         private int everSetAside;
         private boolean draining;
 
-        @SuppressWarnings("NullAway.Init") // Each life begins with a start.
+        @SuppressWarnings("NullAway.Init") // Each run starts a node first.
         private SimulatedNode node;
 
         @SuppressWarnings("NullAway.Init")
@@ -92,7 +92,7 @@ class DamagedNodeTest {
             random = new SplittableRandom(seed);
         }
 
-        /** Returns whether the node has started after the damage. */
+        /** Runs the scenario, and returns whether the node started after the damage. */
         boolean tell() throws IOException {
             start();
             for (int i = 0; i < 60 + random.nextInt(100); i++) {
@@ -132,7 +132,7 @@ class DamagedNodeTest {
         private void hear() {
             node.settle();
             client.listen();
-            node.settle(); // What it has acknowledged.
+            node.settle(); // Processes the client's acknowledgements.
             assertThat(node.failures()).isEmpty();
             assertThat(node.isBroken()).as("the store has failed").isFalse();
             everSetAside = Math.max(everSetAside, quarantine());
@@ -142,7 +142,7 @@ class DamagedNodeTest {
             return node.storage().messages().damaged().size();
         }
 
-        /** Ends the process, in order or not. */
+        /** Restarts the node, after a clean shutdown or a kill. */
         private void restart() throws IOException {
             hear();
             node.advance(SimulatedNode.WRITE_BEHIND_MILLIS);
@@ -159,7 +159,7 @@ class DamagedNodeTest {
             messageDisk = messageDisk.kill();
         }
 
-        // What happens.
+        // Random operations.
 
         private void operate() throws IOException {
             switch (random.nextInt(12)) {
@@ -192,7 +192,7 @@ class DamagedNodeTest {
             }
         }
 
-        /** Not during an alarm: what is held back then would neither be there nor be answered. */
+        /** Does not publish during an alarm, because a blocked message would be neither stored nor answered. */
         private void publish() {
             node.settle();
             if (client.mustWait()) {
@@ -257,9 +257,9 @@ class DamagedNodeTest {
             assertThat(lost).as("not delivered, and not reported").hasSizeLessThanOrEqualTo(quarantine());
         }
 
-        // What goes wrong.
+        // Damage.
 
-        /** Something is wrong in a segment that is not the last. */
+        /** Damages a segment other than the last. */
         private void damage() throws IOException {
             List<String> sealed = new ArrayList<>(messageDisk.list());
             sealed.removeIf(

@@ -35,20 +35,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The same life of a broker again and again, each time with something going wrong at another call to one of its disks. What
- * becomes of the node is as {@code disk-faults.md} says, and what was confirmed is there afterwards, each time.
+ * Repeats one broker workload, with a fault at a different disk call each time. The node must react as {@code
+ * disk-faults.md} says, and every confirmed message must survive.
  */
 class DiskFaultsTest {
     private static final long NOW = 1_700_000_000_000L;
     private static final int MESSAGES = 40;
 
-    /** Larger than a segment together with what is left of the ones before. */
+    /** A body size at which the messages together fill more than one segment. */
     private static final int BODY = 4_500;
 
     private static final MessageProperties PERSISTENT =
             new MessageProperties(null, null, null, 2, null, null, null, null, null, null, null, null, null, null);
 
-    /** What the clients know. */
+    /** The confirms and acknowledgements that the clients have seen. */
     private static final class Ledger {
         final Set<String> confirmed = new HashSet<>();
         final Set<String> acknowledged = new HashSet<>();
@@ -61,7 +61,7 @@ class DiskFaultsTest {
         STOP
     }
 
-    /** One life on two disks. */
+    /** One incarnation of a broker on two disks. */
     private static final class Life implements SimulatedClient.Listener {
         final Ledger ledger;
         final SimulatedDisk catalogDisk;
@@ -70,7 +70,7 @@ class DiskFaultsTest {
         private int confirms;
         private Phase phase = Phase.START;
 
-        /** When something went wrong first. */
+        /** The phase in which the first fault occurred. */
         @Nullable Phase wrong;
 
         private @Nullable SimulatedNode node;
@@ -81,7 +81,7 @@ class DiskFaultsTest {
             this.ledger = ledger;
         }
 
-        /** Starts, works and stops; what came of it. */
+        /** Starts the broker, runs the workload and stops. Returns the outcome. */
         String tell() {
             try {
                 SimulatedNode started =
@@ -179,7 +179,7 @@ class DiskFaultsTest {
         return body.substring(0, body.indexOf(':'));
     }
 
-    /** The life that all begin with, which nothing disturbs. */
+    /** The fault-free incarnation whose disks every case starts from. */
     private static Life undisturbed() {
         Life life = new Life(new SimulatedDisk(), new SimulatedDisk(), new Ledger());
         assertThat(life.tell()).isEqualTo("goes on");
@@ -188,7 +188,7 @@ class DiskFaultsTest {
         return life;
     }
 
-    /** A node that starts on these has all that was promised. */
+    /** Checks that a node that starts on these disks has every confirmed message. */
     private static void check(SimulatedDisk catalogDisk, SimulatedDisk messageDisk, Ledger ledger, String what) {
         try {
             SimulatedNode node = SimulatedStore.node(catalogDisk, messageDisk, new SplittableRandom(1), NOW, 1L << 30);
@@ -214,7 +214,7 @@ class DiskFaultsTest {
         }
     }
 
-    /** What becomes of the node, by when it happens. */
+    /** The node's outcomes, by the phase in which the fault occurs. */
     private static String outcomes(Life before, boolean ofCatalog, Call call, Fault fault, boolean forever) {
         Map<Phase, Set<String>> outcomes = new EnumMap<>(Phase.class);
         for (Phase phase : Phase.values()) {
@@ -266,7 +266,7 @@ class DiskFaultsTest {
                         .toList());
     }
 
-    /** A line of the table; nothing for what never happens. */
+    /** A row of the table; empty for a call that never occurs. */
     private static List<String> row(boolean ofCatalog, Call call, String fault, String outcomes) {
         String disk = ofCatalog ? "catalog" : "messages";
         String line = "| " + disk + " | " + call + " | " + fault + " | " + outcomes + " |";
@@ -275,7 +275,7 @@ class DiskFaultsTest {
 
     @Test
     @Tag("slow")
-    void whateverCallFailsNothingPromisedIsLostAndTheTableIsRight() throws IOException {
+    void noFailedCallLosesAConfirmedMessageAndTheDocumentedTableIsRight() throws IOException {
         Life before = undisturbed();
         List<String> table = new ArrayList<>();
         for (boolean ofCatalog : List.of(true, false)) {
@@ -288,7 +288,7 @@ class DiskFaultsTest {
                     table.addAll(row(ofCatalog, call, "error, once", once));
                     table.addAll(row(ofCatalog, call, "error, ever after", ever));
                 }
-                if (call.compareTo(Call.CREATE) >= 0) { // The others change nothing.
+                if (call.compareTo(Call.CREATE) >= 0) { // The other calls do not change the disk.
                     table.addAll(row(
                             ofCatalog,
                             call,

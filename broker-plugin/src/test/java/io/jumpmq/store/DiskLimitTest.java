@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DiskLimitTest {
     /** The store's threads are not started, so nothing but the call itself can raise or end the alarm. */
     @Test
-    void aNewLimitHoldsWhenItsCallReturns(@TempDir Path data) throws IOException {
+    void aNewLimitIsInEffectWhenItsCallReturns(@TempDir Path data) throws IOException {
         DiskStore store = DiskStore.open(data, StoreSettings.DEFAULT, List.of(), failure -> {}, progress -> {});
         try {
             store.messages().limitDisk(1L << 60);

@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The store with its threads, under a real queue on a real loop, on a disk that runs full, fails or is slow. */
+/** The store with its threads, under a real queue on a real loop, on a disk that fills up, fails or is slow. */
 class DiskStoreTest {
     private static final long SEGMENT = 4L << 20;
     private static final int SIZE_OF_DAMAGED = 100_000;
@@ -66,7 +66,7 @@ class DiskStoreTest {
     private final Loop loop = new Loop(0, new LoopThread() {
         @Override
         public void execute(Runnable task) {
-            if (!executor.isShutdown()) { // Else the test is over.
+            if (!executor.isShutdown()) { // Otherwise the test has ended.
                 executor.execute(task);
             }
         }
@@ -102,7 +102,7 @@ class DiskStoreTest {
         assertThat(failures).isEmpty();
     }
 
-    /** A queue over a store. */
+    /** A queue backed by a store. */
     private class Subject implements LogListener, QueueOutput {
         final DiskStore store;
         final CompletableFuture<MessageQueue> queue = new CompletableFuture<>();
@@ -150,7 +150,7 @@ class DiskStoreTest {
             });
         }
 
-        /** Takes so many and acknowledges them; their bodies' first words. */
+        /** Fetches and acknowledges this many messages, and returns the first word of each body. */
         List<String> take(int count) {
             List<String> taken = new ArrayList<>();
             await().until(() -> {
@@ -225,7 +225,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void aConfirmIsOnTheDisk() throws IOException {
+    void aConfirmedMessageIsOnTheDisk() throws IOException {
         Subject subject = new Subject(disk, settings(0));
         subject.publish(0, 100, 200);
         awaitConfirmed(100);
@@ -236,7 +236,7 @@ class DiskStoreTest {
         assertThat(figures.liveBytes()).isBetween(100 * 200L, figures.diskBytes());
         assertThat(figures.disk().writes().bytes()).isGreaterThan(figures.liveBytes());
         assertThat(figures.disk().flushes().count()).isPositive();
-        // The power goes at this moment: everything that was confirmed is there.
+        // A power loss now must keep every confirmed message.
         SimulatedDisk after = disk.crash(new java.util.SplittableRandom(5));
         MessageSegments found = MessageSegments.open(after, MessageSegmentsTest.supply(after), SEGMENT);
         assertThat(found.index().recovered(1).count()).isEqualTo(100);
@@ -244,7 +244,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void whatIsNotFlushedIsNotConfirmed() throws IOException {
+    void aMessageIsNotConfirmedBeforeItsFlush() throws IOException {
         Subject subject = new Subject(disk, settings(0));
         subject.publish(0, 10, 100);
         awaitConfirmed(10);
@@ -265,11 +265,11 @@ class DiskStoreTest {
     }
 
     @Test
-    void aFullDiskStopsPublishersAndConsumersMakeRoom() throws IOException {
+    void aFullDiskBlocksPublishersUntilConsumersFreeSpace() throws IOException {
         disk.room(4 * SEGMENT);
         Subject subject = new Subject(disk, settings(0));
         int published = 0;
-        // As publishers do: no more while the store says so, nor more than the loop can have seen.
+        // Like a real publisher, this pauses while the store is congested, and limits its unconfirmed messages.
         while (subject.store.messages().congestion() != Congestion.DISK) {
             if (subject.store.messages().congestion() == Congestion.NONE && published - confirmed.get() < 10_000) {
                 subject.publish(published, 100, 1000);
@@ -297,7 +297,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void whatWaitsForRoomIsDeliveredInItsOrderAndConfirmed() throws IOException {
+    void messagesThatWaitForDiskSpaceAreDeliveredInOrderAndConfirmed() throws IOException {
         disk.room(3 * SEGMENT);
         Subject subject = new Subject(disk, settings(0));
         AtomicInteger sent = new AtomicInteger();
@@ -320,11 +320,11 @@ class DiskStoreTest {
     }
 
     @Test
-    void aMessageLargerThanASegmentWaitsForRoomAndKeepsItsDeliveryCount() throws IOException {
+    void aMessageLargerThanASegmentWaitsForSpaceAndKeepsItsDeliveryCount() throws IOException {
         Subject subject = new Subject(disk, settings(0), quorum());
         await().until(() ->
                 disk.list().stream().filter(name -> name.endsWith(".log")).count()
-                        == 2); // The next one is ready, and too small.
+                        == 2); // The next segment is prepared, but too small.
         disk.room(0);
         subject.publish(0, 1, (int) SEGMENT + 1);
         await().until(() -> subject.store.messages().congestion() == Congestion.DISK);
@@ -365,7 +365,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void aLongQueueKeepsNoBodiesAndComesBackInOrder() throws IOException {
+    void aLongQueuePagesOutItsBodiesAndDeliversThemInOrder() throws IOException {
         Subject subject = new Subject(disk, settings(0));
         for (int i = 0; i < 200; i++) {
             subject.publish(i * 100, 100, 1000);
@@ -387,7 +387,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void afterAStopInOrderOnlyWhatWasSeenIsRedelivered() throws IOException {
+    void afterACleanShutdownOnlyDeliveredMessagesAreMarkedRedelivered() throws IOException {
         Subject subject = new Subject(disk, settings(0));
         subject.publish(0, 10, 100);
         awaitConfirmed(10);
@@ -411,7 +411,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void withAnIntervalConfirmsDoNotWaitForTheDisk() throws IOException {
+    void withAFlushIntervalConfirmsDoNotWaitForTheDisk() throws IOException {
         Subject subject = new Subject(
                 disk, new StoreSettings(SEGMENT, Duration.ofHours(1), 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE));
         subject.publish(0, 10, 100);
@@ -431,7 +431,7 @@ class DiskStoreTest {
         log.attach(new VhostOfUser());
         AtomicInteger recorded = new AtomicInteger();
         for (int i = 0; i < 100; i++) {
-            // Enough at a time for the flushing thread to be at work when a snapshot comes.
+            // Each batch is large enough to keep the flushing thread busy when a snapshot is taken.
             subject.publish(i * 20, 20, 4_000);
             log.propose(new CatalogLog.Batch(List.of(), "v" + i, true, i), outcome -> recorded.incrementAndGet());
             subject.publish(10_000 + i * 20, 20, 4_000);
@@ -443,7 +443,7 @@ class DiskStoreTest {
         subject.store.close(Map.of());
     }
 
-    /** 100 messages in several segments, of which one cannot be read any more. */
+    /** Stores 100 messages in several segments, and corrupts the one with this number. */
     private void damage(int number) throws IOException {
         Subject subject = new Subject(disk, settings(0));
         subject.publish(0, 100, SIZE_OF_DAMAGED);
@@ -462,7 +462,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void aCheckTellsOfEachMessageTheOffsetThatTheServerTells() throws IOException {
+    void aCheckAndTheServerReportTheSameOffsetsForDamagedMessages() throws IOException {
         damage(15);
         flip(16);
         flip(17);
@@ -482,7 +482,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void aMessageThatCannotBeReadIsSetAsideAndReportedAndTheQueueGoesOnBehindIt() throws IOException {
+    void anUnreadableMessageIsQuarantinedAndReportedAndTheQueueContinues() throws IOException {
         damage(5);
         Subject subject = new Subject(disk, settings(0));
         assertThat(subject.ask(MessageQueue::ready)).isEqualTo(100);
@@ -511,7 +511,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void aQueueThatIsToStopDeliversNothingBehindAMessageThatCannotBeRead() throws IOException {
+    void aQueueThatStopsOnDamageDeliversNothingAfterAnUnreadableMessage() throws IOException {
         damage(5);
         Subject subject =
                 new Subject(disk, new StoreSettings(SEGMENT, Duration.ZERO, 0, 1 << 20, StoreSettings.OnDamage.STOP));
@@ -530,7 +530,7 @@ class DiskStoreTest {
     }
 
     @Test
-    void aDefectOfTheThreadThatReadsEndsTheStoreForAllToSee() throws IOException {
+    void anInternalErrorInAReadingThreadFailsTheStore() throws IOException {
         Subject before = new Subject(disk, settings(0));
         before.publish(0, 10, 100);
         awaitConfirmed(10);

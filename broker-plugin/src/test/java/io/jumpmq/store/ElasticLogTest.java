@@ -179,10 +179,10 @@ class ElasticLogTest {
     }
 
     @Test
-    void aTableWaitsForRoomAndDelaysNothing() throws IOException {
+    void aTableWaitsForDiskSpaceAndDelaysNothing() throws IOException {
         put(0, 3, 40_000);
         replica.disk.room(0);
-        put(3, 4, 40_000); // Takes the file that was ready.
+        put(3, 4, 40_000); // Uses up the prepared segment file.
         String large = "x".repeat(30_000);
         replica.call(log -> log.saveTable(large.getBytes(UTF_8)));
         List<Boolean> safe = replica.safe();

@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** A flush fails, and the node starts again without a reboot, so that it can read what the disk does not have. */
+/**
+ * A flush fails, and the node restarts without a reboot, so it can read data from the page cache that is not on the
+ * disk.
+ */
 class FailedFlushTest {
     private final SplittableRandom random = new SplittableRandom(1);
     private final SteppedReplica replica = new SteppedReplica();
@@ -38,7 +41,9 @@ class FailedFlushTest {
         replica.settle();
     }
 
-    /** The messages' disk after the process has ended, with message 0 on it and message 1 only in the cache. */
+    /**
+     * The message disk after the process has ended, with message 0 on the disk and message 1 only in the page cache.
+     */
     private SimulatedDisk afterFailedFlush() {
         put(0, 3_000);
         replica.disk.failOneFlush(0);
@@ -86,7 +91,7 @@ class FailedFlushTest {
         SteppedReplica second = new SteppedReplica(replica.catalog.kill(), replica.disk.kill());
         SimulatedDisk disk = second.disk;
         long last = Manifest.read(disk).last();
-        for (long number = 1; number < last; number++) { // As it was before they were compacted.
+        for (long number = 1; number < last; number++) { // Restores the segments as they were before compaction.
             disk.replace(Segment.name(number), replica.disk.read(Segment.name(number)));
         }
         new Manifest(1, last, 0).create(disk);
@@ -128,7 +133,7 @@ class FailedFlushTest {
     }
 
     @Test
-    void aDirectoryThatCannotBeFlushedInTheBackgroundEndsAnIdleStore() throws IOException {
+    void aFailedBackgroundFlushOfTheDirectoryFailsAnIdleStore() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         disk.plan(Call.CREATE, 1, Fault.LATE_ERROR, false); // The second segment is prepared in the background.
 

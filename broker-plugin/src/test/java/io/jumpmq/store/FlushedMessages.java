@@ -31,7 +31,7 @@ public final class FlushedMessages {
         }
     }
 
-    /** Those of one replica, by position. */
+    /** The messages of one replica, by position. */
     public List<Stored> of(long storeId) {
         return queues.computeIfAbsent(storeId, this::read);
     }

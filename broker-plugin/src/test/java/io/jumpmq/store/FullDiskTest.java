@@ -25,12 +25,12 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The catalog on a disk that is full: what adds to it is refused, what takes away is not, and nothing is half done. */
+/** The catalog on a full disk: additions are refused, deletions succeed, and no change is half applied. */
 class FullDiskTest {
     private static final String V = SimulatedNode.VHOST;
     private static final long NOW = 1_700_000_000_000L;
 
-    /** Far more than there is room for. */
+    /** Far more queues than fit on the disk. */
     private static final int MAX_QUEUES = 10_000;
 
     private final SimulatedDisk catalogDisk = new SimulatedDisk();
@@ -42,7 +42,7 @@ class FullDiskTest {
         return node;
     }
 
-    /** Carries a command out; why it was refused, or null. */
+    /** Runs a command, and returns its refusal or null. */
     private static @Nullable AmqpException refusal(SimulatedNode node, Command command) {
         CompletableFuture<?> done = node.broker().commands().administer(List.of(command));
         node.settle();
@@ -82,7 +82,7 @@ class FullDiskTest {
     }
 
     @Test
-    void whatAddsIsRefusedAndWhatTakesAwayIsNot() throws IOException {
+    void additionsAreRefusedAndDeletionsSucceed() throws IOException {
         SimulatedNode node = start(catalogDisk, messageDisk);
         assertThat(refusal(
                         node,
@@ -134,7 +134,7 @@ class FullDiskTest {
     }
 
     @Test
-    void aCommandLargerThanWhatIsKeptReadyHasRoomMadeForIt() throws IOException {
+    void theJournalGrowsForACommandLargerThanItsFreeSpace() throws IOException {
         SimulatedNode node = start(catalogDisk, messageDisk);
         List<Command> many = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
@@ -156,7 +156,7 @@ class FullDiskTest {
     }
 
     @Test
-    void withoutRoomForASnapshotTheJournalGoesOn() throws IOException {
+    void theJournalContinuesIfASnapshotDoesNotFit() throws IOException {
         SimulatedNode node = start(catalogDisk, messageDisk);
         assertThat(refusal(node, declare("first"))).isNull();
         catalogDisk.room(0);

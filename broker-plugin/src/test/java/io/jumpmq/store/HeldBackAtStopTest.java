@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A node ends while an unconfirmed message is held back from its disk. */
+/** A node stops while write-behind is delaying the write of an unconfirmed message. */
 class HeldBackAtStopTest {
     private final SimulatedDisk catalogDisk = new SimulatedDisk();
     private final SimulatedDisk messageDisk = new SimulatedDisk();
@@ -25,7 +25,7 @@ class HeldBackAtStopTest {
 
     @ParameterizedTest
     @CsvSource({"true, 1", "false, 0"})
-    void onlyAStopInOrderKeepsIt(boolean inOrder, int kept) throws IOException {
+    void onlyACleanShutdownKeepsTheDelayedMessage(boolean inOrder, int kept) throws IOException {
         SimulatedNode node = start();
         SimulatedClient client = new SimulatedClient(node, 1, node.loops().get(0), (channel, method, content) -> {});
         client.send(1, new Method.ChannelOpen());

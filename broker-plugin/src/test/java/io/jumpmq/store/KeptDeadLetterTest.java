@@ -20,7 +20,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What died and must not get lost is neither delivered again after a restart nor forgotten, until its target is there. */
+/**
+ * An at-least-once dead letter is kept across restarts, and is not redelivered to consumers, until its target exists.
+ */
 class KeptDeadLetterTest {
     private static final long WHILE_MILLIS = 1_000;
 
@@ -66,7 +68,7 @@ class KeptDeadLetterTest {
     }
 
     @Test
-    void itIsTriedAgainAfterEveryRestart() throws Exception {
+    void deadLetteringIsRetriedAfterEveryRestart() throws Exception {
         declare(
                 "q",
                 Map.of(

@@ -29,7 +29,10 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a follower needs of its log: order, exact contents after a power loss, and answers that count what waits for room. */
+/**
+ * What a follower needs from its log: order, exact contents after a power loss, and answers that include the messages
+ * that wait for disk space.
+ */
 class ReplicaLogTest {
     private static final long BASE = 1L << 62;
     private static final long EPOCH = 1L << 36;
@@ -82,7 +85,7 @@ class ReplicaLogTest {
                     random.nextBoolean() ? Stored.NO_BUCKET : random.nextInt(1 << 16));
         }
 
-        /** A put or the deletion of a range. */
+        /** Makes a call whose order a crash must preserve: a put or a range deletion. */
         void ordered(SteppedReplica replica) {
             long position = position();
             if (random.nextInt(3) > 0) {
@@ -152,7 +155,9 @@ class ReplicaLogTest {
                     replica.call(log -> log.whenSafe(() -> history.safe = state));
                 }
                 if (history.random.nextInt(3) == 0) {
-                    replica.settle(); // Has the next file ready: a deletion overtakes puts that wait for room.
+                    replica
+                            .settle(); // Prepares the next file, because a deletion would overtake puts that wait for
+                                       // space.
                 }
             }
             assertThat(history.states.subList(history.safe, history.states.size()))
@@ -201,7 +206,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void whatIsSafeIsOnDiskExactlyThroughCompactionSummariesAndAFullDisk() throws IOException {
+    void theDiskMatchesTheSafeStateDespiteCompactionSummariesAndAFullDisk() throws IOException {
         for (long seed = 0; seed < 6; seed++) {
             History history = new History(seed);
             SteppedReplica replica = new SteppedReplica();
@@ -260,21 +265,21 @@ class ReplicaLogTest {
     @Test
     void aSegmentStaysUntilTheRangesThatEmptiedItAreFlushed() throws IOException {
         SteppedReplica replica = new SteppedReplica();
-        put(replica, 0, 3, 40_000); // A segment each.
+        put(replica, 0, 3, 40_000); // Each message fills a segment.
         replica.store.holdFlushes(true);
         replica.call(log -> {
             log.deleteAll(2, 2);
             log.deleteAll(0, 1);
             log.put(plain(7, 10_000));
         });
-        replica.call(log ->
-                LongStream.range(0, 10).forEach(i -> log.replace(plain(99, 10_000)))); // A round for the flusher.
+        replica.call(log -> LongStream.range(0, 10)
+                .forEach(i -> log.replace(plain(99, 10_000)))); // A round large enough for the flushing thread.
         replica.settle();
         assertThat(restarted(replica).contents()).containsOnlyKeys(0L, 1L, 2L);
     }
 
     @Test
-    void aDeliveryCountIsNotSafeUntilTheDiskHasRoomForIt() throws IOException {
+    void aDeliveryCountIsNotSafeUntilTheDiskHasSpaceForIt() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 1, 10);
         replica.disk.room(0);
@@ -337,7 +342,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aPutHealsAQuarantinedMessageForGood() throws IOException {
+    void aPutRepairsAQuarantinedMessagePermanently() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 3, 100);
         for (int i = 0; i < 2; i++) { // The first segment is then read from its summary.
@@ -360,7 +365,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aMessageThatWasHealedWhileItWasReadIsNotQuarantined() throws IOException {
+    void aMessageThatWasRepairedWhileItWasReadIsNotQuarantined() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 1, 100);
         replica.disk.damage("<0>".getBytes(UTF_8));

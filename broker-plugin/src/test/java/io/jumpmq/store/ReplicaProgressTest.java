@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A replica's progress on disk says neither more nor less than the replica has flushed. */
+/** A replica's progress on disk matches exactly what the replica has flushed. */
 class ReplicaProgressTest {
     private SteppedReplica replica;
 
@@ -63,7 +63,7 @@ class ReplicaProgressTest {
     }
 
     @Test
-    void progressWaitsBehindMessagesThatHaveNoRoom() throws IOException {
+    void progressIsWrittenAfterMessagesThatWaitForDiskSpace() throws IOException {
         saveProgress(1);
         replica.disk.room(0);
         for (long position = 0; position < 5; position++) {

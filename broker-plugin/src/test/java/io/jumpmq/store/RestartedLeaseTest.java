@@ -14,7 +14,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A queue's lease runs from its declaration, and again from each start of the broker, whether or not anybody comes. */
+/**
+ * A queue's {@code x-expires} timer starts at its declaration and again at each start of the broker, even if no client
+ * uses the queue.
+ */
 class RestartedLeaseTest {
     private static final long LEASE_MILLIS = 10_000;
 

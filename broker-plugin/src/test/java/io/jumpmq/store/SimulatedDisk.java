@@ -17,10 +17,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory. Of what was written and not flushed, a {@linkplain #crash crash} keeps any part: each sector of each
- * write, or not. It can be made to fail at the n-th call that changes something, or at the n-th call of a kind.
+ * A disk in memory. A {@linkplain #crash crash} keeps or loses each sector of each unflushed write at random. The disk
+ * can be made to fail at the n-th modifying call, or at the n-th call of one kind.
  *
- * <p>It has a page cache that behaves as Linux's does. A flush that fails marks the unwritten bytes as clean: they can still be read,
+ * <p>Its page cache behaves as Linux's does. A failed flush marks the unwritten bytes as clean: they can still be read,
  * and the next flush succeeds without writing them. The cache {@linkplain #kill outlives the process}.
  */
 public final class SimulatedDisk implements Disk {
@@ -40,13 +40,13 @@ public final class SimulatedDisk implements Disk {
         DELETE
     }
 
-    /** What may go wrong with one. */
+    /** The ways in which a call can fail. */
     public enum Fault {
-        /** It does nothing and says so. A flush gives up the bytes that it should have written. */
+        /** The call fails without effect. A failed flush abandons the bytes that it should have written. */
         ERROR,
-        /** It says that it failed, and has done it. The name of a created or replaced file is not durable then. */
+        /** The call takes effect but reports a failure. The name of a created or replaced file is then not durable. */
         LATE_ERROR,
-        /** The disk is full, from then on. */
+        /** The disk is full from this call on. */
         FULL
     }
 
@@ -54,7 +54,7 @@ public final class SimulatedDisk implements Disk {
 
     private final TreeMap<String, Content> files = new TreeMap<>();
 
-    /** What the names held whose directory flush has failed; a crash may bring that back. */
+    /** The previous content of each file name whose directory flush failed. A crash may restore it. */
     private final Map<String, Optional<Content>> unflushedNames = new HashMap<>();
 
     private long room = Long.MAX_VALUE / 2;
@@ -67,7 +67,7 @@ public final class SimulatedDisk implements Disk {
     private boolean flushesFail;
     private volatile long flushNanos;
 
-    /** What a file holds, and what of it would be there after a crash. */
+    /** A file's current content, and its durable content. */
     private static final class Content {
         final SparseBytes now;
         final SparseBytes durable;
@@ -93,12 +93,12 @@ public final class SimulatedDisk implements Disk {
         }
     }
 
-    /** Fails with an error at that call that changes something, and ever after. */
+    /** Makes all modifying calls fail after this many more have succeeded. */
     public synchronized void failAfter(int calls) {
         callsUntilFailure = calls;
     }
 
-    /** One flush fails, after so many that succeed. All later calls succeed again. */
+    /** Makes one flush fail after this many have succeeded. All later calls succeed again. */
     public void failOneFlush(int flushes) {
         plan(Call.FLUSH, flushes, Fault.ERROR, false);
     }
@@ -109,38 +109,38 @@ public final class SimulatedDisk implements Disk {
         planned = null;
     }
 
-    /** Whether it fails ever after. */
+    /** Whether the disk has started to fail permanently. */
     synchronized boolean isFailing() {
         return callsUntilFailure < 0 || fired;
     }
 
-    /** Something goes wrong with a call of that kind after so many that go well, and perhaps with all later ones. */
+    /** Injects a fault into a call of this kind after this many have succeeded, and optionally into all later ones. */
     public synchronized void plan(Call call, int calls, Fault fault, boolean forever) {
         planned = new Planned(call, fault, forever);
         callsUntilPlanned = calls;
     }
 
-    /** Whether what was planned has gone wrong. */
+    /** Whether the planned fault has occurred. */
     public synchronized boolean hasFired() {
         return fired;
     }
 
-    /** From now on flushing takes a while. */
+    /** Makes each later flush take this long. */
     void slowFlushes(long nanos) {
         flushNanos = nanos;
     }
 
-    /** From now on every flush fails. */
+    /** Makes every later flush fail. */
     synchronized void failFlushes() {
         flushesFail = true;
     }
 
-    /** How much more can be allocated. */
+    /** Sets the free space. */
     public synchronized void room(long bytes) {
         room = bytes;
     }
 
-    /** How many calls have changed something. */
+    /** The number of modifying calls so far. */
     public synchronized int changes() {
         return changes;
     }
@@ -149,7 +149,7 @@ public final class SimulatedDisk implements Disk {
         return reads;
     }
 
-    /** The disk as it is found after a power loss in this moment. */
+    /** The disk as a power loss at this moment would leave it. */
     public synchronized SimulatedDisk crash(SplittableRandom random) {
         SimulatedDisk after = new SimulatedDisk();
         TreeMap<String, Content> named = new TreeMap<>(files);
@@ -180,7 +180,7 @@ public final class SimulatedDisk implements Disk {
         return after;
     }
 
-    /** Drops the clean pages from the cache, so that the bytes that a failed flush gave up can no longer be read. */
+    /** Drops the clean pages from the cache, so that the bytes that a failed flush abandoned can no longer be read. */
     synchronized void evictCache() {
         for (Content content : files.values()) {
             for (long[] range : content.givenUp) {
@@ -190,14 +190,17 @@ public final class SimulatedDisk implements Disk {
         }
     }
 
-    /** Only what was flushed: the least that a power loss leaves. Files end where nothing was written, to be read faster. */
+    /**
+     * A copy with only the flushed data, which is the least that a power loss leaves. Unwritten file ends are cut off,
+     * to speed up reading.
+     */
     synchronized SimulatedDisk flushed() {
         SimulatedDisk after = new SimulatedDisk();
         files.forEach((name, content) -> after.files.put(name, new Content(content.durable.trimmed())));
         return after;
     }
 
-    /** Flips a bit in each place where these bytes are; false if they are nowhere. */
+    /** Flips a bit in each occurrence of these bytes. Returns false if there is none. */
     synchronized boolean damage(byte[] bytes) {
         boolean found = false;
         for (Content content : files.values()) {
@@ -226,7 +229,7 @@ public final class SimulatedDisk implements Disk {
         }
     }
 
-    /** A call begins; whether it is to fail late. */
+    /** Begins a call, and returns whether it must fail after taking effect. */
     private boolean begin(Call call) throws IOException {
         Planned plan = planned;
         if (plan == null || plan.call != call || callsUntilPlanned-- > 0 || (fired && !plan.forever)) {

@@ -25,7 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** What one node has its data directory on. */
+/** The simulated disks of one node's data directory. */
 public final class SimulatedDisks {
     private static final long UNLIMITED = Long.MAX_VALUE / 2;
 
@@ -42,12 +42,11 @@ public final class SimulatedDisks {
         this.consensus = consensus;
     }
 
-    /** Empty ones. */
     public static SimulatedDisks empty() {
         return new SimulatedDisks(new SimulatedDisk(), new SimulatedDisk(), new SimulatedDisk());
     }
 
-    /** Those of a node that has this identity when it starts, so that a seed tells the same story each time. */
+    /** Disks on which a node starts with this identity, so that a seed always gives the same run. */
     public static SimulatedDisks of(NodeId node) throws IOException {
         SimulatedDisks disks = empty();
         disks.open(Simulation.inOrder(0)).begin(List.of());
@@ -55,40 +54,40 @@ public final class SimulatedDisks {
         return new SimulatedDisks(disks.catalog.kill(), disks.messages.kill(), disks.consensus.kill());
     }
 
-    /** Opens a store on them. */
+    /** Opens a store on these disks. */
     public NodeStorage open(Simulation simulation) throws IOException {
         return open(simulation, Duration.ZERO);
     }
 
-    /** Opens a store that flushes at this interval; zero: before each confirm. */
+    /** Opens a store that flushes at this interval, or before each confirm if it is zero. */
     public SimulatedStore open(Simulation simulation, Duration flushEvery) throws IOException {
         return open(simulation, flushEvery, SimulatedStore.SEGMENT);
     }
 
-    /** The same with segments of another size. */
+    /** Opens a store with this flush interval and segment size. */
     public SimulatedStore open(Simulation simulation, Duration flushEvery, long segmentBytes) throws IOException {
         return new SimulatedStore(simulation, catalog, messages, consensus, flushEvery, segmentBytes);
     }
 
-    /** Where a store that was opened here keeps its catalog. */
+    /** The catalog recorder of a store that was opened on these disks. */
     public static CatalogRecorder recorder(NodeStorage opened) {
         return ((SimulatedStore) opened).recorder();
     }
 
-    /** The engine's store beside it. */
+    /** Opens the Raft store of a store that was opened on these disks. */
     public static DiskRaftStore.Opened openRaftStore(NodeStorage opened, RaftStoreSerializer serializer)
             throws IOException {
         return ((SimulatedStore) opened).openRaftStore(serializer);
     }
 
-    /** From now on, catalog and consensus log can each grow by so much, beyond what they have taken already. */
+    /** Limits the free space of the catalog's disk and of the Raft log's disk to this many bytes each. */
     public void room(long bytes) {
         catalog.room(bytes);
         consensus.room(bytes);
         limited = bytes < UNLIMITED;
     }
 
-    /** From now on no new segment fits on the disk, or every one does. */
+    /** Sets whether the message disk is too full for a new segment. */
     public void fillMessageDisk(boolean full) {
         messages.room(full ? 0 : UNLIMITED);
     }
@@ -140,7 +139,10 @@ public final class SimulatedDisks {
         return limited;
     }
 
-    /** One of the next writes or flushes of the catalog or the consensus log fails, and all after it; or only one flush does. */
+    /**
+     * Makes one of the next writes or flushes of the catalog or the Raft log fail, either permanently or for a single
+     * flush.
+     */
     public void failSoon(SplittableRandom random) {
         SimulatedDisk disk = random.nextInt(3) == 0 ? catalog : consensus;
         int calls = random.nextInt(24);
@@ -151,26 +153,26 @@ public final class SimulatedDisks {
         }
     }
 
-    /** Whether it has come to that. */
+    /** Whether the planned failure has occurred. */
     public boolean hasFailed() {
         return catalog.isFailing() || consensus.isFailing();
     }
 
-    /** There is room, and what was to fail does not. */
+    /** Restores the free space and cancels the planned failures. */
     public void heal() {
         room(UNLIMITED);
         catalog.heal();
         consensus.heal();
     }
 
-    /** What is there after the process was killed, or the power went. */
+    /** The disks after a kill of the process or a power loss. */
     public SimulatedDisks crash(SplittableRandom random) {
         return random.nextBoolean()
                 ? new SimulatedDisks(catalog.kill(), messages.kill(), consensus.kill())
                 : new SimulatedDisks(catalog.crash(random), messages.crash(random), consensus.crash(random));
     }
 
-    /** The messages that a queue has there. */
+    /** The stored messages of a queue. */
     public List<Stored> messages(long queue) throws IOException {
         SimulatedDisk copy = messages.kill();
         MessageSegments log = MessageSegments.open(copy, MessageSegmentsTest.supply(copy), SimulatedStore.SEGMENT);

@@ -9,33 +9,33 @@ import io.microraft.persistence.RaftStoreSerializer;
 import java.io.IOException;
 import java.util.SplittableRandom;
 
-/** A node's log, vote and snapshot in their files, on a disk from which the power may go at any write. */
+/** A node's Raft log, vote and snapshot on a simulated disk, which may lose power at any write. */
 public final class SimulatedRaftDisk {
-    /** Little, so that files grow often. */
+    /** Small, so that the files grow often. */
     private static final long RESERVE = 1 << 10;
 
     private static final NodeId OWNER = NodeId.of(1, 1);
 
     private SimulatedDisk disk = new SimulatedDisk();
 
-    /** Starts on what there is. */
+    /** Opens the store on the disk's current contents. */
     public DiskRaftStore.Opened open(RaftStoreSerializer serializer, Runnable onFailure) throws IOException {
         RaftRecovery.Found found = RaftRecovery.read(disk, DamageHandler.REFUSED);
         return DiskRaftStore.open(
                 disk, () -> {}, new StoreFailure(cause -> onFailure.run()), OWNER, serializer, RESERVE, found);
     }
 
-    /** All calls that change something fail after so many. */
+    /** Makes all modifying calls fail after this many more have succeeded. */
     public void failAfter(int changes) {
         disk.failAfter(changes);
     }
 
-    /** The power goes. */
+    /** Simulates a power loss. */
     public void crash(SplittableRandom random) {
         disk = disk.crash(random);
     }
 
-    /** The process ends. */
+    /** Simulates a kill of the process. */
     public void kill() {
         disk = disk.kill();
     }

@@ -7,7 +7,7 @@ import java.util.Arrays;
 final class SparseBytes {
     private static final ByteBuffer ZEROS = ByteBuffer.allocate(256 << 10);
 
-    /** All behind these is zero. */
+    /** The first bytes of the file. All later bytes are zero. */
     private byte[] head = {};
 
     private int length;
@@ -16,7 +16,7 @@ final class SparseBytes {
         return length;
     }
 
-    /** Cuts it, or adds zeros. */
+    /** Truncates the file, or extends it with zeros. */
     void resize(int newLength) {
         length = newLength;
         if (head.length > length) {
@@ -38,13 +38,13 @@ final class SparseBytes {
         return copy;
     }
 
-    /** All of it, to be changed in place. */
+    /** The whole content, which the caller may modify in place. */
     byte[] array() {
         allocate(length);
         return head;
     }
 
-    /** Flips a bit in each place where these bytes are; false if they are nowhere. */
+    /** Flips a bit in each occurrence of these bytes. Returns false if there is none. */
     boolean damage(byte[] bytes) {
         boolean found = false;
         for (int at = 0; at + bytes.length <= head.length; at++) {
@@ -76,7 +76,7 @@ final class SparseBytes {
         }
     }
 
-    /** Takes over a range of another one that is as long. */
+    /** Copies a range from another file of the same length. */
     void copyFrom(SparseBytes other, int from, int to) {
         if (from < head.length) {
             Arrays.fill(head, from, Math.min(to, head.length), (byte) 0);

@@ -72,7 +72,7 @@ final class SteppedReplica implements LogListener, LoopThread {
         loop.run(() -> calls.accept(log));
     }
 
-    /** Runs one step of the writer and all that follows from it; false if nothing came of it. */
+    /** Runs one step of the writer and all work that results from it. Returns false if nothing happened. */
     boolean step() {
         int changes = disk.changes();
         boolean worked = !store.isBroken() && store.workers().get(0).step();
@@ -97,7 +97,7 @@ final class SteppedReplica implements LogListener, LoopThread {
         }
     }
 
-    /** The list gets an element once the log reports all earlier calls as safe. */
+    /** Returns a list that gets an element once the log reports all earlier calls as safe. */
     List<Boolean> safe() {
         List<Boolean> answers = new ArrayList<>();
         call(log -> log.whenSafe(() -> answers.add(true)));

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/** The files of a store that no server uses, to be damaged. */
+/** The files of a stopped store, which tests can damage. */
 public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
     public StoreFiles copy() {
         return new StoreFiles(catalog.kill(), messages.kill());
@@ -58,7 +58,7 @@ public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
         of(path).delete(name(path));
     }
 
-    /** Does one thing to one file; says what. */
+    /** Applies one random kind of damage to one file, and returns its description. */
     public String damage(SplittableRandom random) throws IOException {
         List<String> all = all();
         String path = all.get(random.nextInt(all.size()));
@@ -92,7 +92,10 @@ public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
         }
     }
 
-    /** What a start finds: by queue, position and whether it can be read; without what was never vouched for. */
+    /**
+     * The messages that a start finds, each with its queue, position and readability. Messages beyond the watermark are
+     * left out.
+     */
     private Set<String> found(Watermark vouchedFor) throws IOException {
         StoreRecovery found = StoreRecovery.read(
                 disks(), MessageSegmentsTest.supply(messages), SimulatedStore.SEGMENT, DamageHandler.REFUSED);
@@ -118,10 +121,10 @@ public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
     }
 
     /**
-     * Damages a copy, and compares what a start makes of it with what it makes of the whole: it refuses, or what was vouched
-     * for is there, or known not to be.
+     * Damages a copy, and compares its recovery with that of the intact files. The start must either be refused, or
+     * find each flushed message or report it as damaged.
      *
-     * @return whether it refused
+     * @return whether the start was refused
      */
     boolean survivesDamage(SplittableRandom random) throws IOException {
         Watermark vouchedFor = Watermark.read(messages);

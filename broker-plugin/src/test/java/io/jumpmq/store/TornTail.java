@@ -11,18 +11,18 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** What a power loss within a write leaves in real files. */
+/** Creates the torn write that a power loss leaves in real files. */
 public final class TornTail {
     private TornTail() {}
 
-    /** Puts the first half of an entry behind the last record of a data directory's consensus log. */
+    /** Writes the first half of an entry after the last record of a data directory's Raft log. */
     public static void addToConsensusLog(Path directory) throws IOException {
         Disk disk = new FileDisk(directory.resolve(StoreDisks.CONSENSUS));
         long number = Manifest.read(disk).last();
         try (Disk.File file = disk.open(Segment.name(number))) {
             SegmentScan scan = new SegmentScan(file, number, Segment.HEAD_BYTES, file.size());
             while (scan.next()) {
-                // Up to its end.
+                // Skips to the end of the records.
             }
             byte[] payload = new byte[1_024];
             Arrays.fill(payload, Records.ENTRY);

@@ -6,7 +6,10 @@ import io.jumpmq.broker.catalog.log.CatalogLog;
 import java.util.List;
 import java.util.Set;
 
-/** Whatever a user asks for, he gets a virtual host. There is no catalog in which it would be. */
+/**
+ * A stub state machine without a catalog. It decides every batch by creating a virtual host that is named after the
+ * user.
+ */
 public class VhostOfUser implements CatalogLog.Machine {
     @Override
     public CatalogLog.Decision decide(CatalogLog.Batch batch) {

@@ -1,4 +1,4 @@
-/** The store against simulated and real disks that fail in every way we could think of. */
+/** Tests of the store on real disks, and on simulated disks with injected faults. */
 @NullMarked
 package io.jumpmq.store;
 

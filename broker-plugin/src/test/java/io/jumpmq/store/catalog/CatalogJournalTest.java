@@ -45,12 +45,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The catalog in its files: every change comes back as it was, rings above all, whenever the disk stops. */
+/** The catalog's files. Every change, especially to a ring, is recovered exactly, whenever the disk stops. */
 class CatalogJournalTest {
     private static final String V = "/";
     private static final long STEP = 64;
 
-    /** A catalog and a journal that follows it. */
+    /** A catalog and the journal that records it. */
     private static final class Subject implements CatalogObserver {
         final Catalog catalog = new Catalog(ServiceLoader.load(ExchangeType.class), this);
         final CatalogJournal journal;
@@ -101,7 +101,7 @@ class CatalogJournalTest {
             return owners;
         }
 
-        /** Everything, in words. */
+        /** The whole catalog as text. */
         Set<String> all() {
             Set<String> all = new TreeSet<>();
             catalog.snapshot().forEach(change -> {
@@ -165,7 +165,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void everythingComesBackFromJournalAndFromSnapshot() throws IOException {
+    void theCatalogIsRecoveredFromTheJournalAndFromASnapshot() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject first = new Subject(disk);
         fill(first);
@@ -183,7 +183,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void aRingIsAsAfterTheEndOfItsTransientQueues() throws IOException {
+    void aRecoveredRingEqualsOneWhoseTransientQueuesWereDeleted() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject first = new Subject(disk);
         fill(first);
@@ -194,7 +194,7 @@ class CatalogJournalTest {
         first.queue("t2", false);
         first.bind("t2", 3);
         Subject again = new Subject(disk.kill());
-        // What would have been, had they been deleted.
+        // Builds the expected ring by deleting the transient queues.
         for (String queue : List.of("t1", "t2")) {
             QueueRecord record = Objects.requireNonNull(
                     Objects.requireNonNull(first.catalog.vhost(V)).queue(queue));
@@ -209,7 +209,7 @@ class CatalogJournalTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void anyPrefixOfTheWorkComesBackAsAPrefix(long seed) throws IOException {
+    void aFailureAtAnyCallRecoversAPrefixOfTheCommands(long seed) throws IOException {
         int total = run(Integer.MAX_VALUE, new SimulatedDisk(), new ArrayList<>());
         for (int calls = 0; calls < total; calls++) {
             SimulatedDisk disk = new SimulatedDisk();
@@ -225,7 +225,7 @@ class CatalogJournalTest {
         }
     }
 
-    /** States of the catalog after each command, until the disk fails. */
+    /** Runs commands until the disk fails, and collects the catalog's state after each. */
     private static int run(int callsUntilFailure, SimulatedDisk disk, List<Set<String>> states) {
         disk.failAfter(callsUntilFailure);
         try {
@@ -248,7 +248,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void whatWasFlushedSurvivesAPowerLoss() throws IOException {
+    void flushedChangesSurviveAPowerLoss() throws IOException {
         for (int seed = 0; seed < 50; seed++) {
             SimulatedDisk disk = new SimulatedDisk();
             Subject subject = new Subject(disk);
@@ -262,7 +262,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void damageThatIsNoTornEndIsToldOf() throws IOException {
+    void damageOtherThanATornWriteIsReported() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);
@@ -288,7 +288,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void aSnapshotThatIsCutShortIsDamage() throws IOException {
+    void aTruncatedSnapshotIsDamage() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         fill(new Subject(disk));
         new Subject(disk);
@@ -359,10 +359,10 @@ class CatalogJournalTest {
                 .count();
     }
 
-    /** Large enough for several records, and for the power to go between any two of its sectors. */
+    /** The decision spans several records, and the power may fail between any two of its sectors. */
     @Test
     @Tag("slow")
-    void aDecisionComesBackWholeOrNotAtAll() throws IOException {
+    void aDecisionIsRecoveredCompletelyOrNotAtAll() throws IOException {
         int whole = 0;
         int none = 0;
         for (int seed = 0; seed < 80; seed++) {
@@ -384,7 +384,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void whatWasTakenBackDoesNotComeBack() throws IOException {
+    void aRetractedDecisionIsNotRecovered() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);
@@ -400,9 +400,9 @@ class CatalogJournalTest {
         assertThat(imported(again)).isZero();
     }
 
-    /** A repair must not take back the one before it instead. */
+    /** A repair must not retract the preceding decision instead. */
     @Test
-    void whereADecisionIsLostNoOtherIsTakenBack() throws IOException {
+    void theRetractionOfALostDecisionAffectsNoOther() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);
@@ -428,9 +428,12 @@ class CatalogJournalTest {
                         && queue.name().startsWith("import-"));
     }
 
-    /** One of an earlier start, or of another directory, would have nobody to take away what is transient. */
+    /**
+     * With the identity of an earlier start or of another directory, the node would never delete its old transient
+     * objects.
+     */
     @Test
-    void theIdentityOfAnotherTimeOrPlaceIsDamage() throws IOException {
+    void anOutdatedOrForeignNodeFileIsDamage() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         new Subject(disk).journal.close();
         byte[] first = disk.content(IncarnationFile.NAME).clone();

@@ -70,8 +70,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Whatever is asked, at every limit and beyond: what is decided can be applied, here and after having been recorded; what is
- * refused has changed nothing; and the bindings are what the rings say.
+ * Random commands, also at and beyond every limit. A decision can always be applied, both directly and after encoding.
+ * A refused command changes nothing, and the bindings always match the rings.
  */
 class DecisionsTest {
     private static final List<String> LONG_NAMES =
@@ -153,7 +153,7 @@ class DecisionsTest {
         return catalog;
     }
 
-    /** Everything in a catalog, as bytes in an order of their own. */
+    /** The encoded contents of a catalog, in a canonical order. */
     private static Set<String> essence(Catalog catalog) {
         Set<String> all = new TreeSet<>();
         for (Change change : catalog.snapshot()) {
@@ -162,7 +162,7 @@ class DecisionsTest {
         return all;
     }
 
-    /** What a record of a change brings back. */
+    /** Encodes a change and decodes it again. */
     private static Change recorded(Change change) {
         byte[] bytes = ChangeCodec.encode(change);
         assertThat(bytes.length).as("bytes of %s", change.getClass()).isLessThanOrEqualTo(Change.MAX_BYTES);
@@ -201,7 +201,7 @@ class DecisionsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void whatIsDecidedCanBeAppliedAndWhatIsRefusedChangesNothing(long seed) {
+    void everyDecisionCanBeAppliedAndARefusalChangesNothing(long seed) {
         Commands commands = new Commands(new SplittableRandom(seed));
         Catalog catalog = empty();
         Catalog replica = empty();
@@ -235,12 +235,12 @@ class DecisionsTest {
     }
 
     /**
-     * Nodes come to the same state by different ways: one has made every change, another one began with a snapshot, and a third
-     * with one of that. Whatever is asked next, they decide alike, change by change.
+     * Three nodes reach the same state in different ways: one applied every change, one started from its snapshot, and
+     * one from the second node's snapshot. They must produce the same changes for every later command.
      */
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14, 15, 16, 17, 18})
-    void nodesThatHaveComeBySnapshotsDecideAsTheOthers(long seed) {
+    void nodesThatStartedFromSnapshotsDecideLikeTheOthers(long seed) {
         Commands commands = new Commands(new SplittableRandom(seed));
         SplittableRandom when = new SplittableRandom(seed);
         Catalog first = empty();
@@ -258,7 +258,7 @@ class DecisionsTest {
                 command = commands.next();
                 received = received(command);
             } catch (AmqpException e) {
-                continue; // Nobody could even ask for it.
+                continue; // The command cannot even be built or encoded.
             }
             List<Change> changes = decided(first, command);
             for (Catalog other : others) {
@@ -276,7 +276,7 @@ class DecisionsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {21, 22, 23, 24, 25, 26})
-    void aNodeThatWasLeftBehindBecomesTheSameByTheDifference(long seed) {
+    void aLaggingCatalogCatchesUpByApplyingTheDifference(long seed) {
         Commands commands = new Commands(new SplittableRandom(seed));
         SplittableRandom when = new SplittableRandom(seed);
         Catalog first = empty();
@@ -286,7 +286,7 @@ class DecisionsTest {
             try {
                 Decisions.decide(first, commands.next()).forEach(first::apply);
             } catch (AmqpException e) {
-                continue; // It has changed nothing.
+                continue; // The command was refused and changed nothing.
             }
             if (when.nextInt(25) == 0) {
                 List<Change> difference = CatalogDifference.between(behind, first.snapshot());
@@ -299,7 +299,7 @@ class DecisionsTest {
         assertThat(differences).isGreaterThan(100);
     }
 
-    /** A command as another node reads it. */
+    /** A command as another node decodes it. */
     private static Command received(Command command) {
         byte[] bytes = CommandCodec.encode(command);
         Command received =
@@ -310,7 +310,7 @@ class DecisionsTest {
     }
 
     @Test
-    void everyKindOfCommandComesBackAndNothingElseIsTakenForOne() {
+    void everyKindOfCommandRoundTripsAndWrongLengthsAreRejected() {
         SplittableRandom random = new SplittableRandom(31);
         Commands commands = new Commands(random);
         Set<Class<?>> seen = new HashSet<>();
@@ -353,9 +353,9 @@ class DecisionsTest {
                 .toList();
     }
 
-    /** Of a record, to the byte: no decision has a larger one, and what is decided can be kept. */
+    /** Commands near the record size limit are either refused, or produce changes that can be stored. */
     @Test
-    void noDecisionIsTooLargeToBeKept() {
+    void noDecisionIsTooLargeToStore() {
         Catalog catalog = empty();
         run(catalog, new Command.CreateVhost("/", "", Set.of()));
         run(catalog, new Command.DeclareQueue("/", "q", true, false, false, FieldTable.EMPTY, TestIds.OPERATOR));
@@ -384,7 +384,7 @@ class DecisionsTest {
         assertThat(refused).isEqualTo(2 * 7);
     }
 
-    /** Some bindings below the largest ring that there may be. */
+    /** Starts a few bindings below the largest allowed ring. */
     @ParameterizedTest
     @ValueSource(longs = 21)
     void aRingNeverOutgrowsItsLimit(long seed) {
@@ -445,7 +445,10 @@ class DecisionsTest {
         Decisions.decide(catalog, command).forEach(catalog::apply);
     }
 
-    /** Step by step a ring can come to any shape, and no client could mend one that cannot be kept. */
+    /**
+     * Many small changes can give a ring any shape, and no client could repair a ring that does not fit into a
+     * snapshot.
+     */
     @Test
     @Tag("long")
     void aSnapshotHoldsARingOfAnyShape() throws Exception {
@@ -483,7 +486,7 @@ class DecisionsTest {
         assertThat(essence(restarted)).isEqualTo(essence(catalog));
     }
 
-    /** Commands of all kinds, about few names, so that they meet. */
+    /** Generates commands of all kinds. They use few names, so that they often concern the same objects. */
     private static final class Commands {
         private Incarnation incarnation = TestIds.NODE;
         private final SplittableRandom random;
@@ -590,7 +593,10 @@ class DecisionsTest {
             return incarnation;
         }
 
-        /** Of a client, or of nobody; now and then one that comes from an earlier incarnation of the node, late. */
+        /**
+         * A client's connection or none. Occasionally it belongs to an earlier incarnation of the node, as a late
+         * command would.
+         */
         private ConnectionId connection() {
             return new ConnectionId(seldom() ? TestIds.NODE : incarnation, random.nextInt(3));
         }

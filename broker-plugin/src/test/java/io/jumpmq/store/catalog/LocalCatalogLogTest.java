@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What people are told when the disk takes its time. */
+/** The answers that callers get when the disk is slow. */
 class LocalCatalogLogTest {
     private static final List<Change> CHANGES = List.of(new Change.VhostCreated("v", "", Set.of()));
 
@@ -64,7 +64,7 @@ class LocalCatalogLogTest {
     }
 
     @Test
-    void whoeverWaitsTooLongForTheDiskIsToldThatNobodyKnows() {
+    void aFlushTimeoutReportsAnUnknownOutcome() {
         ask(2);
         later.remove().run();
         ask(1);

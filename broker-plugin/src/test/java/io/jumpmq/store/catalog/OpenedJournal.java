@@ -6,7 +6,7 @@ import io.jumpmq.store.format.DamageHandler;
 import java.io.IOException;
 import java.util.List;
 
-/** A journal that is open, and what its files held. */
+/** An open journal and its recovered contents. */
 public record OpenedJournal(CatalogJournal journal, CatalogRecovery.Found found) {
     public static OpenedJournal open(Disk disk, long step) throws IOException {
         CatalogRecovery.Found found = CatalogRecovery.read(disk, DamageHandler.REFUSED);

@@ -74,7 +74,7 @@ class FailStopDiskTest {
         assertThatThrownBy(second::get).hasCauseInstanceOf(FlushFailedException.class);
     }
 
-    /** Returns when the flush waits or has ended. */
+    /** Starts a flush on another thread, and returns once it is blocked or has ended. */
     private static FutureTask<Boolean> flushing(Disk.File file) {
         FutureTask<Boolean> flush = new FutureTask<>(() -> {
             file.flush();
@@ -87,7 +87,7 @@ class FailStopDiskTest {
     }
 
     @Test
-    void noFlushSucceedsAfterThatOfTheDirectoryHasFailed() throws IOException {
+    void noFlushSucceedsAfterADirectoryFlushHasFailed() throws IOException {
         Disk.File file = create("log");
         linux.plan(Call.REPLACE, 0, Fault.LATE_ERROR, false);
         assertThatThrownBy(() -> disk.replace("a", ByteBuffer.allocate(1))).isInstanceOf(FlushFailedException.class);

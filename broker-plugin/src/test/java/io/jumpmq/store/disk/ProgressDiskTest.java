@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ProgressDiskTest {
     @Test
-    void itTellsWhichOfHowManyFilesIsReadAndHowFar() throws Exception {
+    void reportsTheCurrentFileAndItsReadProgress() throws Exception {
         List<String> told = new ArrayList<>();
         Disk disk = new ProgressDisk(new SimulatedDisk(), "messages", told::add);
         for (String name : List.of("1.log", "1.log.sum", "2.log")) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class StoreLockTest {
     @Test
-    void aDirectoryThatItMakesIsNotForEverybody(@TempDir Path folder) throws IOException {
+    void aNewDirectoryIsNotWorldReadable(@TempDir Path folder) throws IOException {
         Path directory = folder.resolve("data");
         StoreLock.take(directory, "choose another").close();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
@@ -19,7 +19,7 @@ class StoreLockTest {
     }
 
     @Test
-    void aDirectoryThatIsThereStaysAsItIs(@TempDir Path folder) throws IOException {
+    void anExistingDirectoryKeepsItsPermissions(@TempDir Path folder) throws IOException {
         Path directory = Files.createDirectory(folder.resolve("data"));
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         StoreLock.take(directory, "choose another").close();

@@ -16,9 +16,12 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** Messages in a segment, byte by byte: what was written once has to be understood for ever. */
+/** Pins the bytes of message records, because every later release must read them. */
 class RecordsTest {
-    /** As it was before there were formats: persistent, of queue 258, position 3, "m" to "ex" with "key". */
+    /**
+     * A record from before the format field existed: persistent, queue 258, position 3, body "m", exchange "ex", key
+     * "key".
+     */
     private static final String OLD = "02 01 0000000000000102 0000000000000003 7fffffffffffffff 00000002"
             + " 02 6578 03 6b6579 00000003 100002 6d";
 
@@ -41,12 +44,12 @@ class RecordsTest {
     }
 
     @Test
-    void aMessageOfAmqp091IsWrittenAsBeforeThereWereFormats() {
+    void anAmqp091MessageKeepsTheOriginalEncoding() {
         assertThat(written(message(BasicFormat.INSTANCE))).isEqualTo(OLD.replace(" ", ""));
     }
 
     @Test
-    void whatWasWrittenBeforeThereWereFormatsIsRead() {
+    void aRecordInTheOriginalEncodingIsRead() {
         ByteBuffer old = bytes(OLD);
         assertThat(Records.format(old, 0)).isEqualTo(BasicFormat.INSTANCE.number());
         Message message = Records.message(old, BasicFormat.INSTANCE);
@@ -57,7 +60,7 @@ class RecordsTest {
     }
 
     @Test
-    void anotherFormatIsNotedBesideWhetherTheMessageIsPersistent() {
+    void theFormatSharesTheFlagsByteWithThePersistentBit() {
         ByteBuffer other = bytes(written(message(PingFormat.INSTANCE)));
         assertThat(Records.format(other, 0)).isEqualTo(PingFormat.INSTANCE.number());
         assertThat(RecordFormatter.type(other, 0)).isEqualTo("message");
@@ -69,7 +72,7 @@ class RecordsTest {
     }
 
     @Test
-    void aChangeOfARingTellsHowLongItIs() {
+    void aDumpShowsTheSizeOfARingHistoryEntry() {
         byte[] change = ChangeCodec.encode(new Change.RingNoted("/", "ring", 1, "ada", new byte[300]));
         byte[] record = ByteBuffer.allocate(1 + change.length)
                 .put(Records.CHANGE)

@@ -35,22 +35,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The message log against a ledger, over crashes at any call, torn writes and flipped bits. What was flushed is there, what was
- * deleted and flushed is not, in order, and nothing is ever made up.
+ * Compares the message log with a ledger, under crashes at any call, torn writes and flipped bits. Flushed messages
+ * survive in order, flushed deletions hold, and no message is invented.
  */
 public class MessageSegmentsTest {
     private static final long SEGMENT = 1 << 16;
     private static final int QUEUES = 3;
 
-    /** What must be there, and what may be: by queue and position, the body. */
+    /** The messages that must survive and those that may: their bodies, by queue and position. */
     private static final class Ledger {
         final Map<Long, NavigableMap<Long, String>> flushed = new HashMap<>();
         final Map<Long, NavigableMap<Long, String>> now = new HashMap<>();
 
-        /** Deleted, and not flushed yet: may be there or not. */
+        /** Messages whose deletion is not flushed yet, and which may therefore return. */
         final Map<Long, Set<Long>> deletedUnflushed = new HashMap<>();
 
-        /** By queue, the tables that may be there: the flushed one, then later ones. */
+        /** By queue, the tables that recovery may find: the flushed one, then later ones. */
         final Map<Long, List<String>> tables = new HashMap<>();
 
         List<String> tables(long queue) {
@@ -77,7 +77,7 @@ public class MessageSegmentsTest {
         }
     }
 
-    /** A log under random work. */
+    /** A log under a random workload. */
     private static final class Subject {
         final SplittableRandom random;
         final SimulatedDisk disk;
@@ -95,7 +95,7 @@ public class MessageSegmentsTest {
             }
         }
 
-        /** One random step; flushing comes often enough. */
+        /** Performs one random operation, which is often a flush. */
         void step() throws IOException {
             long queue = 1L + random.nextInt(QUEUES);
             NavigableMap<Long, String> messages = ledger.now(queue);
@@ -103,7 +103,8 @@ public class MessageSegmentsTest {
                 case 0, 1, 2, 3 -> {
                     long position = next[(int) queue]++;
                     String body = queue + "/" + position + "/" + "x".repeat(random.nextInt(3000));
-                    // In the ledger first: when the disk fails in the middle, it may be there.
+                    // The ledger is updated first, because the message may be stored even if the disk fails during the
+                    // call.
                     messages.put(position, told(body));
                     log.append(
                             queue,
@@ -187,9 +188,11 @@ public class MessageSegmentsTest {
         };
     }
 
-    /** Deletions find no room and no new segment: they wait, and what they delete is gone for whoever asks. */
+    /**
+     * Without space or a new segment, deletion records wait in memory, but readers no longer see the deleted messages.
+     */
     @Test
-    void deletionsWaitForRoomOnAFullDisk() throws IOException {
+    void deletionsWaitForSpaceOnAFullDisk() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         boolean[] full = {false};
         MessageSegments.Supply supply = new MessageSegments.Supply() {
@@ -222,7 +225,7 @@ public class MessageSegmentsTest {
         for (int position = 0; position < count - 10; position++) {
             log.delete(1, position);
             log.returned(2, position, 1);
-            log.write(); // Each in a record of its own.
+            log.write(); // Gives each deletion its own record.
         }
         log.deleteRange(2, 0, count / 2);
         log.deleteQueue(3);
@@ -260,13 +263,13 @@ public class MessageSegmentsTest {
         return table == null ? "none" : told(new String(table, UTF_8));
     }
 
-    /** A body in short, so that a failure can be read. */
+    /** Abbreviates a body, to keep assertion failures readable. */
     private static String told(String body) {
         String tail = body.replaceAll("[xy]+$", "");
         return tail + "+" + (body.length() - tail.length());
     }
 
-    /** What a log holds of a queue. */
+    /** A queue's messages in a log. */
     private static NavigableMap<Long, String> content(MessageSegments log, long queue) {
         NavigableMap<Long, String> found = new TreeMap<>();
         SlotReader reader = new SlotReader(List.of(BasicFormat.INSTANCE));
@@ -287,7 +290,10 @@ public class MessageSegmentsTest {
         }
     }
 
-    /** Every flushed message is there and unharmed; beyond that only what was published and perhaps not deleted. */
+    /**
+     * Checks that every flushed message is intact, and that any other message was published and has no flushed
+     * deletion.
+     */
     private static void compare(MessageSegments log, Ledger ledger, String what) {
         for (long queue = 1; queue <= QUEUES; queue++) {
             NavigableMap<Long, String> found = content(log, queue);
@@ -323,7 +329,7 @@ public class MessageSegmentsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     @Tag("sweep")
-    void whatWasFlushedSurvivesAPowerLossAtAnyMoment(long seed) throws IOException {
+    void flushedMessagesSurviveAPowerLossAtAnyMoment(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         Ledger ledger = new Ledger();
         SimulatedDisk disk = new SimulatedDisk();
@@ -342,7 +348,7 @@ public class MessageSegmentsTest {
         }
     }
 
-    /** After a crash what is there is the truth: the ledger follows. */
+    /** Resets the ledger to the log's contents after a crash. */
     private static void settle(Ledger ledger, MessageSegments log) {
         for (long queue = 1; queue <= QUEUES; queue++) {
             ledger.now.put(queue, content(log, queue));
@@ -353,7 +359,7 @@ public class MessageSegmentsTest {
 
     @Test
     @Tag("sweep")
-    void everyPrefixOfAWorkloadIsCrashedOnce() throws IOException {
+    void theLogSurvivesACrashAtEachCallOfAWorkload() throws IOException {
         int total = run(Integer.MAX_VALUE, new Ledger(), new SimulatedDisk());
         assertThat(total).isGreaterThan(200);
         for (int calls = 1; calls < total; calls++) {
@@ -369,7 +375,7 @@ public class MessageSegmentsTest {
         }
     }
 
-    /** The same work each time, until the disk fails; how many calls it took. */
+    /** Runs a fixed workload until the disk fails, and returns the number of disk calls. */
     private static int run(int callsUntilFailure, Ledger ledger, SimulatedDisk disk) {
         disk.failAfter(callsUntilFailure);
         try {
@@ -394,7 +400,7 @@ public class MessageSegmentsTest {
             subject.step();
         }
         subject.flush();
-        subject.flush(); // Notes that the last one was flushed.
+        subject.flush(); // Records that the previous flush completed.
         int told = 0;
         for (int flip = 0; flip < 400; flip++) {
             SimulatedDisk damaged = disk.kill();
@@ -413,7 +419,8 @@ public class MessageSegmentsTest {
             try {
                 MessageSegments log = MessageSegments.open(damaged, supply(damaged), SEGMENT);
                 for (long queue = 1; queue <= QUEUES; queue++) {
-                    // A sealed segment's messages are checked when they are read: one may be missing, none be wrong.
+                    // A sealed segment's messages are verified only when they are read, so one may be missing, but none
+                    // may be wrong.
                     NavigableMap<Long, String> expected = ledger.now(queue);
                     assertThat(table(log, queue))
                             .as(what)
@@ -431,10 +438,10 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void spaceIsGivenBack() throws IOException {
+    void compactionReclaimsDiskSpace() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
-        // One message stays behind in the oldest segment, thousands come and go.
+        // One message stays in the oldest segment while thousands are published and deleted.
         log.append(1, new Stored(0, message("stays"), Long.MAX_VALUE, 0, null));
         for (int position = 1; position < 5000; position++) {
             log.append(1, new Stored(position, message("x".repeat(500)), Long.MAX_VALUE, 0, null));
@@ -456,7 +463,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void tablesThatFillSeveralSegmentsAreNotCarriedForEver() throws IOException {
+    void tablesThatFillSeveralSegmentsAreNotCompactedEndlessly() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (long queue = 1; queue <= 20; queue++) {
@@ -470,7 +477,7 @@ public class MessageSegmentsTest {
         assertThat(disk.changes()).isEqualTo(changes);
     }
 
-    /** One message lies in the oldest segment, and all is flushed. */
+    /** A flushed log with one live message in its oldest segment. */
     private static MessageSegments withOneLeftBehind(SimulatedDisk disk) throws IOException {
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         log.append(1, new Stored(0, message("stays"), Long.MAX_VALUE, 0, null));
@@ -514,7 +521,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void nothingFollowsTheNoteOfAStopInOrder() throws IOException {
+    void nothingIsWrittenAfterTheCleanShutdownRecord() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         log.append(1, new Stored(0, message("one"), Long.MAX_VALUE, 0, null));
@@ -522,9 +529,9 @@ public class MessageSegmentsTest {
         log.append(1, new Stored(1, message("two"), Long.MAX_VALUE, 0, null));
         MessageSegments.Commit second = Objects.requireNonNull(log.write());
         first.flush();
-        log.flushed(first); // Not noted yet.
+        log.flushed(first); // No FLUSHED record reports this yet.
         log.stop(Map.of(1L, 0L));
-        log.flushed(second); // As by the flushing thread, late.
+        log.flushed(second); // A late report from the flushing thread.
         assertThat(log.write()).isNull();
         assertThat(MessageSegments.open(disk, supply(disk), SEGMENT)
                         .index()
@@ -534,7 +541,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void deliveryCountsAndTheEndOfDeliveriesSurvive() throws IOException {
+    void deliveryCountsAndTheLastDeliveredPositionSurviveARestart() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (int position = 0; position < 3; position++) {
@@ -563,7 +570,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void whatIsNotPersistentIsGoneAfterARestart() throws IOException {
+    void transientMessagesAreGoneAfterARestart() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         log.append(1, new Stored(0, message("persistent"), Long.MAX_VALUE, 0, null));
@@ -620,7 +627,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void givingBackSpaceTakesNoneFromAFullDisk() throws IOException {
+    void compactionAllocatesNoSpaceOnAFullDisk() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         boolean[] room = {true};
         MessageSegments.Supply supply = new MessageSegments.Supply() {
@@ -662,9 +669,9 @@ public class MessageSegmentsTest {
         assertThat(content(MessageSegments.open(disk, supply, SEGMENT), 1)).hasSize(100);
     }
 
-    /** What was set aside lies in a later segment, and takes another size there than where it was. */
+    /** A quarantined message is copied to a later segment, where its record has a different size. */
     @Test
-    void messagesBesideThoseThatWereSetAsideOutliveARestart() throws IOException {
+    void neighboursOfQuarantinedMessagesSurviveARestart() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         int count = 20;

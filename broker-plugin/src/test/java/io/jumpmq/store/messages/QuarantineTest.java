@@ -13,7 +13,7 @@ class QuarantineTest {
     }
 
     @Test
-    void whatIsGoneIsNoNews() {
+    void aRemovedMessageIsNotReported() {
         messages.add(message(1, 5));
         messages.add(message(1, 6));
         messages.add(message(2, 5));

@@ -124,7 +124,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void soDoesABacklogWhoseOtherMessagesWereNeverWritten() {
+    void aSparselyWrittenBacklogKeepsFewUnusedSlots() {
         SplittableRandom random = new SplittableRandom(1);
         for (long position = 0; index.count() < MESSAGES; position += random.nextInt(1, 24)) {
             put(position);

@@ -80,7 +80,7 @@ class SegmentReuseTest {
     }
 
     @Test
-    void aSlowLogDeletesTheFile() throws Exception {
+    void aSlowlyGrowingLogDeletesTheDiscardedFile() throws Exception {
         now += SECONDS.toNanos(9);
         check(false);
         assertThat(disk.list()).containsExactly(FIRST);
@@ -91,7 +91,7 @@ class SegmentReuseTest {
     }
 
     @Test
-    void aFullDiskDeletesTheFile() throws Exception {
+    void theDiscardedFileIsDeletedOnAFullDisk() throws Exception {
         check(true);
         assertThat(disk.list()).isEmpty();
     }

@@ -42,7 +42,7 @@ public class StoredPriorityTest {
         return MessageSegments.open(disk, MessageSegmentsTest.supply(disk), SEGMENT_BYTES);
     }
 
-    /** Every hundredth is urgent; together they fill several segments. */
+    /** A log of several segments in which every hundredth message has a high priority. */
     private MessageSegments filled() throws IOException {
         MessageSegments log = open();
         for (int position = 0; position < 300; position++) {
@@ -59,7 +59,7 @@ public class StoredPriorityTest {
     }
 
     @Test
-    void urgencyAndFateAreBothRecovered() throws IOException {
+    void priorityAndDeadLetterStateAreBothRecovered() throws IOException {
         filled();
         MessageSegments log = open();
         assertThat(find(log, HIGH)).map(Slot::position).containsExactly(50L, 150L, 250L);
@@ -121,7 +121,7 @@ public class StoredPriorityTest {
     @Test
     void messagesThatAnEarlierReleaseStoredAreClassifiedByReadingThem() throws IOException {
         MessageSegments log = filled();
-        for (Slot slot : find(log, Priorities.ALL)) { // As recovery indexes a record without a mark.
+        for (Slot slot : find(log, Priorities.ALL)) { // Simulates the recovery of records without a priority mark.
             log.index().remove(QUEUE, slot.position());
             log.index().put(QUEUE, slot.position(), slot.segment(), slot.offset(), slot.size(), slot.bodyBytes());
         }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a node has voted for and agreed to, in its files. The engine's simulator sees to what a loss of power may do. */
+/** The files that hold a node's Raft vote and log. The engine's simulation covers power losses. */
 class DiskRaftStoreTest {
     private static final long RESERVE = 1 << 10;
     private static final NodeId NODE = NodeId.of(1, 2);
@@ -106,7 +106,7 @@ class DiskRaftStoreTest {
                 .build();
     }
 
-    /** All that a start is given, in words. */
+    /** The restored state as text. */
     private static String told(RestoredRaftState state) {
         StringBuilder told = new StringBuilder();
         told.append(state.getLocalEndpointPersistentState().isVoting())
@@ -129,7 +129,7 @@ class DiskRaftStoreTest {
     }
 
     @Test
-    void whatAStartFindsIsWhatWasKept() throws IOException {
+    void aStartRestoresThePersistedState() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         vote(store, 3);
@@ -177,7 +177,10 @@ class DiskRaftStoreTest {
         assertThat(found.getLogEntries()).isEmpty();
     }
 
-    /** Whatever is wrong with a file: the node does not start, or has all that it has told others. */
+    /**
+     * With any damage to a file, the node either refuses to start or still has everything that it acknowledged to its
+     * peers.
+     */
     @Test
     void damageIsRefusedOrChangesNothing() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
@@ -224,7 +227,7 @@ class DiskRaftStoreTest {
         return name + " flipped at " + at;
     }
 
-    /** Not even when the power went, and the note of what was flushed with it. */
+    /** This holds even after a power loss, which may lose an unflushed watermark. */
     @Test
     void aVoteThatIsDamagedIsNeverForgotten() throws IOException {
         SplittableRandom random = new SplittableRandom(1);
@@ -248,12 +251,12 @@ class DiskRaftStoreTest {
     }
 
     @Test
-    void aFullDiskStopsAdditionsAndNothingElse() throws IOException {
+    void aFullDiskRefusesOnlyNewEntries() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         append(store, 1, 10, 30);
         disk.room(0);
-        assertThat(store.hasRoom(100)).isTrue(); // There was some in the file.
+        assertThat(store.hasRoom(100)).isTrue(); // The file still has preallocated space.
         long last = 10;
         while (store.hasRoom(100)) {
             append(store, ++last, last, 30);
@@ -317,7 +320,7 @@ class DiskRaftStoreTest {
     }
 
     @Test
-    void afterAFailedCallThereIsNoOther() throws IOException {
+    void everyCallFailsAfterOneHasFailed() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         append(store, 1, 1, 30);

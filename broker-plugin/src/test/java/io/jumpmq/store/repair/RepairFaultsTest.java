@@ -23,14 +23,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The disk fails while a damaged store is looked at or repaired. A check never takes that for damage, nor for the lack of it;
- * a repair that was broken off anywhere, or lost its power there, is begun again and comes to what one without faults comes
- * to, and what was damaged is still kept as it was found.
+ * The disk fails during a check or a repair of a damaged store. A check reports the failure, and neither damage nor
+ * success. A repair that is interrupted anywhere, even by a power loss, gives the same result when it is run again, and
+ * still keeps the original damaged files.
  */
 class RepairFaultsTest {
     private static final long SEED = 20261127;
 
-    /** Damage to a record of a sealed segment without its summary, and to one of the journal. */
+    /** Damages a record in a sealed segment that has no summary, and a record in the journal. */
     private static Map<String, byte[]> damage(StoreFiles files) throws IOException {
         Map<String, byte[]> damaged = new HashMap<>();
         String segment = first(files, Segment.SUFFIX);
@@ -59,7 +59,7 @@ class RepairFaultsTest {
     }
 
     @Test
-    void aCheckOfADiskThatCannotBeReadSaysSoAndChangesNothing() throws IOException {
+    void aCheckReportsAnUnreadableDiskAndChangesNothing() throws IOException {
         StoreFiles whole = new Life(SEED).files;
         for (boolean ofCatalog : List.of(true, false)) {
             for (Call call : List.of(Call.LIST, Call.OPEN, Call.READ)) {
@@ -88,7 +88,7 @@ class RepairFaultsTest {
 
     @Test
     @Tag("slow")
-    void aRepairThatIsBrokenOffAnywhereIsBegunAgain() throws IOException {
+    void anInterruptedRepairCanBeRunAgain() throws IOException {
         StoreFiles found = new Life(SEED).files.copy();
         Map<String, byte[]> damaged = damage(found);
         assertThatThrownBy(() -> new Outcome(found.copy())).isInstanceOf(DamagedException.class);
@@ -113,7 +113,7 @@ class RepairFaultsTest {
         void check(StoreFiles files, String what) throws IOException;
     }
 
-    /** Lets each call of a kind fail in turn, and ever after. */
+    /** Makes the disk fail permanently from each call of one kind in turn. */
     private static void breakOff(StoreFiles found, boolean ofCatalog, Call call, Fault fault, Afterwards afterwards)
             throws IOException {
         boolean more = true;

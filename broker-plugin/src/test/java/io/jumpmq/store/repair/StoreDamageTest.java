@@ -51,8 +51,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A store as a killed process leaves it, and then one thing wrong with it: a start refuses, serves everything, or sets aside
- * what it cannot read; a check has said before which of these; a repair loses no more than it names.
+ * Damages a killed store in one place. A start must refuse the store, serve every message, or quarantine the unreadable
+ * ones, as a check predicted. A repair must lose no more than it reports.
  */
 class StoreDamageTest {
     private static final long SEGMENT = 1 << 16;
@@ -60,7 +60,7 @@ class StoreDamageTest {
     private static final int ROUNDS = Integer.getInteger("store.damage.rounds", 400);
     private static final long SEED = Long.getLong("store.damage.seed", 20261127);
 
-    /** By queue and position, the body. */
+    /** Message bodies, by queue and position. */
     static final class Ledger extends TreeMap<Long, NavigableMap<Long, String>> {
         private static final long serialVersionUID = 1L;
 
@@ -69,7 +69,7 @@ class StoreDamageTest {
         }
     }
 
-    /** A node's life, up to the moment in which it is killed. */
+    /** One run of a node, which ends with a kill. */
     static final class Life {
         final StoreFiles files = new StoreFiles(new SimulatedDisk(), new SimulatedDisk());
         final Ledger confirmed = new Ledger();
@@ -157,7 +157,7 @@ class StoreDamageTest {
                 "", "key".getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), body.getBytes(UTF_8));
     }
 
-    /** What a start came to, and what was read afterwards. */
+    /** The result of a start, and the messages that were read afterwards. */
     static final class Outcome {
         final Ledger served = new Ledger();
         final Set<String> setAside = new HashSet<>();
@@ -196,10 +196,10 @@ class StoreDamageTest {
                     setAside.add(queue + ":" + slot.position());
                 }
             }
-            served.of(1).remove(10_000L); // It may be there or not.
+            served.of(1).remove(10_000L); // This message is allowed to be present or absent.
         }
 
-        /** Writes and deletes until every segment that was there is gone. */
+        /** Writes and deletes messages until all original segments are gone. */
         void compact() throws IOException {
             long newest = log.segments().count() == 0
                     ? 0
@@ -225,7 +225,7 @@ class StoreDamageTest {
 
     @Test
     @Tag("slow")
-    void anyDamageIsRefusedHarmlessOrSetAside() throws IOException {
+    void anyDamageIsRefusedHarmlessOrQuarantined() throws IOException {
         List<Life> lives = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             lives.add(new Life(SEED + i));
@@ -299,7 +299,7 @@ class StoreDamageTest {
         }
     }
 
-    /** What is served after a repair was there before, and nothing is wrong any more. */
+    /** Checks that a repaired store has no damage, and serves only messages that it had before. */
     private static void repair(String round, StoreFiles files, Life life) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
             assertThat(store.repair()).as(round).isNotEmpty();
@@ -324,7 +324,7 @@ class StoreDamageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"catalog", "messages"})
-    void aDirectoryThatIsEmptyIsNoNewStoreWhileTheOtherIsThere(String directory) throws IOException {
+    void anEmptySubdirectoryIsDamageIfTheOtherHasData(String directory) throws IOException {
         StoreFiles files = new Life(1).files.copy();
         for (String path : files.all()) {
             if (path.startsWith(directory)) {
@@ -337,7 +337,7 @@ class StoreDamageTest {
     }
 
     @Test
-    void everyConfirmedRecordOfTheLastSegmentIsMissed() throws IOException {
+    void damageToAnyConfirmedRecordOfTheLastSegmentIsDetected() throws IOException {
         Life life = new Life(2);
         String last = life.files.all().stream()
                 .filter(path -> path.endsWith(Segment.SUFFIX))
@@ -361,7 +361,7 @@ class StoreDamageTest {
     }
 
     @Test
-    void messagesOfAQueueThatTheCatalogHasNeverHeardOfComeBackAfterARepair() throws IOException {
+    void aRepairRecoversTheMessagesOfAQueueThatTheCatalogLacks() throws IOException {
         Life life = new Life(3);
         StoreFiles files = life.files.copy();
         List<Change> without = life.changes.stream()
