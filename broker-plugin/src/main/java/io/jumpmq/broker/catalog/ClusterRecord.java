@@ -47,14 +47,8 @@ public final class ClusterRecord {
     /** From this version on, members have {@link NodeTags}, and replicas spread over {@code Zones}. */
     public static final int ZONES = 5;
 
-    /** From this version on, a queue's log may hold {@code StateRecords}. */
-    public static final int STATE_RECORDS = 5;
-
     /** From this version on, a candidate may ask for an election: {@link ReplicaRequest.Kind#ELECT}. */
     public static final int CANDIDATE_ELECTIONS = 5;
-
-    /** A member that knows this version resumes with a queue's leader when that requests it. */
-    public static final int RESUMPTION_REQUESTS = 5;
 
     /** Once all members know this version, ordered rings have {@link RingWaits}, and publishes carry their routes' versions. */
     public static final int ORDERED_RINGS = 5;

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.leader;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -181,11 +180,6 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     @Override
     public void report(QueueEvent event) {
         context.queues().report(queue, event);
-    }
-
-    @Override
-    public boolean mayStoreState() {
-        return context.commands().catalog().cluster().allKnow(ClusterRecord.STATE_RECORDS);
     }
 
     @Override

@@ -193,14 +193,6 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
-    public void dismissConsumers() {
-        mailbox.run(() -> {
-            consumers.moved();
-            core.dismissConsumers(loop.nowMillis());
-        });
-    }
-
-    @Override
     public void logEverything(boolean on) {
         if (!mailbox.isClosed()) {
             core.logEverything(on);

@@ -348,13 +348,6 @@ public final class MessageQueue {
         }
     }
 
-    /** Removes all consumers without notice, and releases all outstanding deliveries. */
-    public void dismissConsumers(long nowMillis) {
-        consumers.removeAll();
-        settle(Settlement.RELEASE, unacked.deliveries(), nowMillis);
-        lease.renew(nowMillis);
-    }
-
     private void consumersLeft(long nowMillis) {
         deliveries.deliverReady(nowMillis); // To a single active consumer's successor.
         lease.renew(nowMillis);

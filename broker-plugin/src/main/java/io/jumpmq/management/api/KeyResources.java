@@ -147,7 +147,6 @@ final class KeyResources {
             case PAUSED -> "an operator has paused this key: resume it instead";
             case TOO_MANY_KEYS -> "the limit of " + KeyOperations.MAX_PARKED_KEYS + " parked keys is reached";
             case NOT_ELASTIC -> "only an elastic queue can pause a key";
-            case UPGRADE_INCOMPLETE -> "pausing a key needs this version on all nodes: finish the upgrade first";
         };
         if (problem != null) {
             throw new HttpError(

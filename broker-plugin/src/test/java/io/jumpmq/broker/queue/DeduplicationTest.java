@@ -270,14 +270,4 @@ class DeduplicationTest {
         assertThat(test.output.events).containsExactly(new QueueEvent.StateLost(damaged));
         assertThat(known(test, 3)).containsExactly(0, 2);
     }
-
-    @Test
-    void duringAnUpgradeIdsStayInMemory() {
-        test.output.mayStoreState = false;
-        publish(0);
-        test.drain();
-
-        assertThat(known(test, 1)).containsExactly(0);
-        assertThat(journal.whole().states).isEmpty();
-    }
 }

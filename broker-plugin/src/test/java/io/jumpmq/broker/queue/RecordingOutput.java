@@ -24,17 +24,11 @@ final class RecordingOutput implements QueueOutput {
     boolean hasMemory = true;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
-    boolean mayStoreState = true;
 
     @Override
     public long holdIds(long bytes) {
         idBytes = bytes;
         return maxIdBytes;
-    }
-
-    @Override
-    public boolean mayStoreState() {
-        return mayStoreState;
     }
 
     @Override

@@ -107,19 +107,6 @@ class ResignationTest {
     }
 
     @Test
-    void dismissedConsumersLoseTheirDeliveriesToTheQueue() throws IOException {
-        LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-delivery-limit", 0));
-        test.here.subscribe(1, false);
-        test.here.publish(1, 2);
-
-        test.run(() -> test.leader().dismissConsumers());
-        test.here.settle(Settlement.ACK, "m1");
-
-        assertThat(test.here.heard).containsExactly("m1", "QUEUE_MOVED");
-        assertThat(test.drain()).containsExactly("m1*", "m2");
-    }
-
-    @Test
     void aDeposedLeaderCannotDeleteItsQueue() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         DeleteRequest ifEmpty = new DeleteRequest(false, true, false, "guest");

@@ -57,11 +57,6 @@ public interface QueueOutput extends ForwardOutput {
         return Long.MAX_VALUE;
     }
 
-    /** Whether all nodes can read {@code StateRecords}. */
-    default boolean mayStoreState() {
-        return true;
-    }
-
     /** Asks for a {@link MessageQueue#tick} soon. */
     default void wake() {}
 

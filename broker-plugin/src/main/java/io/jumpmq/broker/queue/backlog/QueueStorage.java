@@ -56,7 +56,7 @@ public final class QueueStorage {
         this.isDurable = settings.durable();
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
-        this.states = new StateRecords(log, isDurable, this::newPosition, output::mayStoreState);
+        this.states = new StateRecords(log, isDurable, this::newPosition);
     }
 
     public MessageLog log() {

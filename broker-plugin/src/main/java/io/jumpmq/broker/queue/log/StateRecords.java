@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -28,7 +27,6 @@ public final class StateRecords {
     private final MessageLog log;
     private final boolean isDurable;
     private final LongSupplier newPosition;
-    private final BooleanSupplier mayWrite;
 
     /** The slot number of each record in the log, by position. */
     private final Map<Long, Byte> records = new TreeMap<>();
@@ -38,16 +36,10 @@ public final class StateRecords {
 
     private final ArrayDeque<Replaced> replaced = new ArrayDeque<>(0);
 
-    public StateRecords(MessageLog log, boolean isDurable, LongSupplier newPosition, BooleanSupplier mayWrite) {
+    public StateRecords(MessageLog log, boolean isDurable, LongSupplier newPosition) {
         this.log = log;
         this.isDurable = isDurable;
         this.newPosition = newPosition;
-        this.mayWrite = mayWrite;
-    }
-
-    /** Whether all nodes can read the records. */
-    public boolean isWritable() {
-        return mayWrite.getAsBoolean();
     }
 
     /** The value that was saved or recovered last; empty if there is none. */
@@ -77,9 +69,6 @@ public final class StateRecords {
     /** Adds a record that replaces those at the given positions, and returns its own. */
     public long append(StateSlot slot, byte[] value, boolean persistent, Collection<Long> replaces) {
         long position = newPosition.getAsLong();
-        if (!isWritable()) {
-            return position;
-        }
         records.put(position, slot.number);
         if (log.append(new Entry(StateFormat.wrap(slot.number, value), position), persistent) || !persistent) {
             replaces.forEach(this::delete);

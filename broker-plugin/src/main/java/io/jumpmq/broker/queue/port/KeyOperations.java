@@ -55,9 +55,7 @@ public interface KeyOperations {
         /** Pause: {@link #MAX_PARKED_KEYS} keys are parked. */
         TOO_MANY_KEYS,
         /** Pause, resume: the queue is not elastic. */
-        NOT_ELASTIC,
-        /** Pause: a node of the cluster could not store it. */
-        UPGRADE_INCOMPLETE
+        NOT_ELASTIC
     }
 
     /** A key's first message, which is null unless the outcome is {@link Outcome#DONE}. It needs no settlement. */

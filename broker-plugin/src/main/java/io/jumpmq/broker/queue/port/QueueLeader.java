@@ -81,12 +81,6 @@ public interface QueueLeader extends LeaderPort, LogListener {
             QueuePort target,
             Receiver<QueueReply<Optional<PublishOutcome>>> answer);
 
-    /**
-     * Cancels all consumers as moved, without auto-delete, and releases all unsettled deliveries. The queue goes on serving. For a move
-     * that a node of an earlier version has started.
-     */
-    void dismissConsumers();
-
     /** Sets whether transient messages are appended to the log too, for a move: those in memory at once, and each later one. */
     void logEverything(boolean on);
 

@@ -227,9 +227,7 @@ public final class Retries {
 
     public Outcome pause(long id, byte[] key, long nowMillis) {
         KeyState known = stuck.get(id);
-        if (!storage.states().isWritable()) {
-            return Outcome.UPGRADE_INCOMPLETE;
-        } else if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
+        if ((known == null || !known.isParked()) && ready.parked().keys() >= KeyOperations.MAX_PARKED_KEYS) {
             return Outcome.TOO_MANY_KEYS;
         }
         KeyState state = stateOf(id, key, nowMillis);
