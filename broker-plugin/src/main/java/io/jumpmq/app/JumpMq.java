@@ -33,6 +33,7 @@ import io.jumpmq.store.StoreSettings;
 import io.jumpmq.transport.CertificateWatch;
 import io.jumpmq.transport.Tls;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.PublicApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -67,6 +68,7 @@ import org.slf4j.LoggerFactory;
  * }
  * </pre>
  */
+@PublicApi
 public final class JumpMq implements AutoCloseable {
     /** The port of AMQP. */
     public static final int DEFAULT_PORT = 5672;
@@ -141,6 +143,7 @@ public final class JumpMq implements AutoCloseable {
     }
 
     /** What a broker is started with. */
+    @PublicApi
     public static final class Builder {
         List<Protocol> protocols = List.of(new Amqp091(), new Amqp10());
         int port = DEFAULT_PORT;

@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import io.jumpmq.value.PublicApi;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.util.HeaderMap;
 import io.undertow.util.Headers;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param origins as {@code https://dashboard.example}, or {@code *}
  * @param maxAgeSeconds for so long a browser need not ask again
  */
+@PublicApi
 public record Cors(Set<String> origins, int maxAgeSeconds) {
     /** No page of another origin may. */
     public static final Cors NONE = new Cors(Set.of(), 0);

@@ -22,6 +22,8 @@
  * UTF-8; {@link java.lang.Byte}, {@link java.lang.Short}, {@link java.lang.Integer} and {@link java.lang.Long} as the client
  * chose; {@link java.lang.Float}, {@link java.lang.Double}, {@link java.math.BigDecimal}, {@link java.lang.Boolean}, {@link
  * java.time.Instant}; {@link java.util.List} and {@link java.util.Map} of values; null.
+ *
+ * <p>Every public type here is public API, and keeps working in later releases.
  */
 @NullMarked
 package io.jumpmq.plugin;

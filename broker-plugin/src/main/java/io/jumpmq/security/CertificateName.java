@@ -1,5 +1,6 @@
 package io.jumpmq.security;
 
+import io.jumpmq.value.PublicApi;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
@@ -12,11 +13,13 @@ import org.jspecify.annotations.Nullable;
  * @param alternative the kind of subject alternative name, if that is the source
  * @param index which alternative name of that kind, counted from 0
  */
+@PublicApi
 public record CertificateName(Source source, Alternative alternative, int index) {
     /** As in RabbitMQ. */
     public static final CertificateName DEFAULT = new CertificateName(Source.DISTINGUISHED_NAME, Alternative.DNS, 0);
 
     /** The certificate field that holds the name. */
+    @PublicApi
     public enum Source {
         DISTINGUISHED_NAME,
         COMMON_NAME,
@@ -24,6 +27,7 @@ public record CertificateName(Source source, Alternative alternative, int index)
     }
 
     /** The kinds of subject alternative name. */
+    @PublicApi
     public enum Alternative {
         OTHER_NAME(0),
         EMAIL(1),

@@ -1,6 +1,9 @@
 package io.jumpmq.security;
 
+import io.jumpmq.value.PublicApi;
+
 /** A SASL mechanism. */
+@PublicApi
 public enum Mechanism {
     /** A name and a password (RFC 4616). */
     PLAIN,

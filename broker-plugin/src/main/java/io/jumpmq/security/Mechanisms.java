@@ -1,5 +1,6 @@
 package io.jumpmq.security;
 
+import io.jumpmq.value.PublicApi;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param certificateName the part of a client certificate that EXTERNAL uses as the user name
  * @param anonymous the credentials with which ANONYMOUS clients log in; null if anonymous login is disabled
  */
+@PublicApi
 public record Mechanisms(
         List<Mechanism> offered,
         CertificateName certificateName,

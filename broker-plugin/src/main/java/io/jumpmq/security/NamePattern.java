@@ -1,5 +1,6 @@
 package io.jumpmq.security;
 
+import io.jumpmq.value.PublicApi;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A regular expression in PCRE syntax that permissions, policies and list filters apply to the names of exchanges,
  * queues and other objects. It matches if it is found anywhere in the name. Patterns with the same text are equal.
  */
+@PublicApi
 public final class NamePattern {
     /** Names have at most 255 bytes, and the JDK needs quadratic time to compile a long literal. */
     static final int MAX_CHARACTERS = 4_096;
@@ -69,6 +71,7 @@ public final class NamePattern {
     }
 
     /** Matching a name exceeded the step limit. */
+    @PublicApi
     public static final class TooCostlyException extends Exception {
         private static final long serialVersionUID = 1L;
 

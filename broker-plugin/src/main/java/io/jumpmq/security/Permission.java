@@ -1,14 +1,18 @@
 package io.jumpmq.security;
 
+import io.jumpmq.value.PublicApi;
+
 /**
  * What a user may do in one virtual host, as three patterns for the names of exchanges and queues. A pattern matches if
  * it is found anywhere in the name. As in RabbitMQ, the empty pattern matches only the empty name.
  */
+@PublicApi
 public record Permission(NamePattern configure, NamePattern write, NamePattern read) {
     /** Allows every operation on every resource. */
     public static final Permission ALL = of(".*", ".*", ".*");
 
     /** The operations, each of which has its own pattern. */
+    @PublicApi
     public enum Operation {
         CONFIGURE,
         WRITE,

@@ -1,5 +1,7 @@
 package io.jumpmq.session;
 
+import io.jumpmq.value.PublicApi;
+
 /**
  * The limits and timeouts that apply to every connection.
  *
@@ -13,6 +15,7 @@ package io.jumpmq.session;
  *     timeout; 0 for no limit
  * @param oldAddresses whether AMQP 1.0 clients may use the address format of RabbitMQ 3
  */
+@PublicApi
 public record ConnectionSettings(
         int frameMaxBytes,
         int channelMax,

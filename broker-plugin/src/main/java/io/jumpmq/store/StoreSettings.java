@@ -1,5 +1,6 @@
 package io.jumpmq.store;
 
+import io.jumpmq.value.PublicApi;
 import java.time.Duration;
 
 /**
@@ -12,9 +13,11 @@ import java.time.Duration;
  * @param maxUnflushedBytes publishers are blocked while more than this waits to be flushed
  * @param onDamage what a queue does when it reaches an unreadable message
  */
+@PublicApi
 public record StoreSettings(
         long segmentBytes, Duration flushEvery, long diskFreeLimitBytes, long maxUnflushedBytes, OnDamage onDamage) {
     /** What a queue does when it reaches an unreadable message. */
+    @PublicApi
     public enum OnDamage {
         /** The queue quarantines the message and continues with the next one. */
         QUARANTINE,

@@ -1,6 +1,7 @@
 package io.jumpmq.transport;
 
 import io.jumpmq.transport.TlsSettings.ClientCertificate;
+import io.jumpmq.value.PublicApi;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The certificate, key and CAs of a listener or of a node's links. A running broker reloads them when their files change. */
+@PublicApi
 public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
@@ -37,6 +39,7 @@ public final class Tls {
      *
      * @param certificates in the file's order
      */
+    @PublicApi
     public record Chain(Path file, List<X509Certificate> certificates) {}
 
     /** One consistent state of the files. */

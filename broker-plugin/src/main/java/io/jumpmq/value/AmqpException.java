@@ -4,6 +4,7 @@ package io.jumpmq.value;
  * An error that the broker reports by closing a channel or a connection. It has no stack trace, because it is a reply
  * to the client and not a bug.
  */
+@PublicApi
 public class AmqpException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -4,6 +4,7 @@ package io.jumpmq.value;
  * The reply codes of AMQP 0-9-1 (section 1.2 of the generated documentation), and whether each closes the channel or
  * the connection.
  */
+@PublicApi
 public enum ReplyCode {
     REPLY_SUCCESS(200, false),
     CONTENT_TOO_LARGE(311, false),

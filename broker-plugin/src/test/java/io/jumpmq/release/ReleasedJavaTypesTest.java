@@ -7,7 +7,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.PublicApi;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -15,23 +17,41 @@ import org.junit.jupiter.api.Test;
 
 /** Which types belong to the public API. Their members are compared with each release by japicmp, in the build. */
 public class ReleasedJavaTypesTest {
+    private static final List<String> PUBLIC_PACKAGES =
+            List.of("io.jumpmq.ring", "io.jumpmq.plugin", "io.jumpmq.junit");
+
     @Test
     void noTypeEntersTheApiUnnoticed() throws Exception {
-        Stream<String> packages = new ClassFileImporter()
-                        .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .importPackages("io.jumpmq.ring", "io.jumpmq.plugin", "io.jumpmq.junit")
-                        .stream()
-                        .map(JavaClass::getName);
-        List<String> classes = Stream.concat(packages, Stream.of(JumpMq.class.getName(), AmqpException.class.getName()))
-                .toList();
         ReleasedList types = new ReleasedList("java-types.txt");
-        ApiTypes.of(classes, getClass().getClassLoader()).forEach(types::add);
+        apiTypes().forEach(types::add);
 
         types.verify();
         assertThat(types.unlisted())
                 .as("Types that a public signature now exposes, and that could never change after the next release."
                         + " Hide them, or list them: see ReleasedList")
                 .isEmpty();
+    }
+
+    @Test
+    void exactlyTheApiTypesOfInternalPackagesAreMarked() throws Exception {
+        List<String> marked = new ClassFileImporter()
+                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).importPackages("io.jumpmq").stream()
+                        .filter(type -> type.isAnnotatedWith(PublicApi.class))
+                        .map(JavaClass::getName)
+                        .toList();
+
+        assertThat(apiTypes())
+                .filteredOn(name -> PUBLIC_PACKAGES.stream().noneMatch(open -> name.startsWith(open + ".")))
+                .containsExactlyInAnyOrderElementsOf(marked);
+    }
+
+    private Collection<String> apiTypes() throws Exception {
+        Stream<String> packages = new ClassFileImporter()
+                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).importPackages(PUBLIC_PACKAGES).stream()
+                        .map(JavaClass::getName);
+        List<String> classes = Stream.concat(packages, Stream.of(JumpMq.class.getName(), AmqpException.class.getName()))
+                .toList();
+        return ApiTypes.of(classes, getClass().getClassLoader());
     }
 
     public static class Root {

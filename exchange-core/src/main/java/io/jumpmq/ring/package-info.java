@@ -4,6 +4,8 @@
  *
  * <p>{@link io.jumpmq.ring.Ring} belongs to one writer. {@link io.jumpmq.ring.RingState} and all other types are
  * immutable values for any thread.
+ *
+ * <p>Every public type here is public API, and keeps working in later releases.
  */
 @NullMarked
 package io.jumpmq.ring;
