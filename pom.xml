@@ -6,7 +6,7 @@
 
   <groupId>io.jumpmq</groupId>
   <artifactId>jumpmq</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>JumpMQ</name>
   <description>A RabbitMQ-compatible message broker around a consistent-hash exchange</description>

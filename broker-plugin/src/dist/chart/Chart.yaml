@@ -2,6 +2,6 @@ apiVersion: v2
 name: jumpmq
 description: A RabbitMQ-compatible message broker built around the consistent-hash exchange
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 kubeVersion: ">=1.27.0-0"
