@@ -9,6 +9,8 @@ const {chromium} = require('playwright-core');
 const [, , scenario, base, shots] = process.argv;
 const CHROMIUM = '/usr/bin/chromium';
 const HOSTILE = '<img src=x onerror="window.hacked=1"><script>window.hacked=1</script>\'"&lt;';
+const LONG = 'com.example.fulfilment.warehouse_replenishment.OrderLineReservationRequested.v2';
+const ALL = {configure: '.*', write: '.*', read: '.*'};
 
 /** Asks the broker directly, to prepare and to compare. */
 async function api(method, names, body, user = 'guest:guest') {
@@ -105,6 +107,13 @@ const part = (page, summary) => page.locator('details', {has: page.locator('summ
 async function unfold(page, summary) {
   await page.locator('summary', {hasText: summary}).click();
   return part(page, summary);
+}
+
+const press = (where, name) => where.getByRole('button', {name, exact: true}).click();
+
+async function confirmByName(page, name, button) {
+  await page.getByRole('dialog').getByLabel('Name').fill(name);
+  await press(page.getByRole('dialog'), button);
 }
 
 const scenarios = {
@@ -385,7 +394,8 @@ const scenarios = {
     for (const width of [1280, 768, 400]) {
       await page.setViewportSize({width, height: 900});
       const nodes = page.locator('.nodes .scroll');
-      assert.ok(await nodes.evaluate(table => table.scrollWidth <= table.clientWidth), `the nodes are cut off at ${width}`);
+      await eventually(async () =>
+        assert.ok(await nodes.evaluate(table => table.scrollWidth <= table.clientWidth), `the nodes are cut off at ${width}`));
       assert.deepStrictEqual(await page.evaluate(inaccessible), [], `at ${width}`);
     }
     const chart = page.locator('.chart').first();
@@ -469,7 +479,7 @@ const scenarios = {
     form = await unfold(page, 'Get messages');
     await form.getByRole('button', {name: 'Get'}).click();
     await page.locator('.message pre', {hasText: /^Grüße$/}).waitFor();
-    await page.locator('.message', {hasText: '"tenant":7'}).waitFor();
+    await page.locator('.message', {hasText: 'tenant7'}).waitFor();
     await page.locator('.facts div', {hasText: /^Messages1$/}).waitFor();
 
     // Moved, in their order; what no queue takes stays.
@@ -814,7 +824,7 @@ const scenarios = {
     await window.visit('users');
     form = await unfold(page, 'Add a user');
     await form.getByLabel('Name').fill('anna');
-    await form.getByLabel('Password').fill('secret');
+    await form.getByLabel('Password', {exact: true}).fill('secret');
     await form.getByLabel('management', {exact: true}).check();
     await form.getByRole('button', {name: 'Add'}).click();
     await page.getByRole('link', {name: 'anna'}).click();
@@ -862,7 +872,7 @@ const scenarios = {
     await form.getByLabel('Definition: value').last().fill('60000');
     await page.screenshot({path: path.join(shots, 'policy-edited-1280.png'), fullPage: true});
     await form.getByRole('button', {name: 'Save'}).click();
-    await page.getByRole('table', {name: 'Policies', exact: true}).getByText('"max-length":20').waitFor();
+    await page.getByRole('table', {name: 'Policies', exact: true}).locator('.pairs', {hasText: 'max-length20'}).waitFor();
     const edited = await api('GET', ['policies', '/', 'short']);
     assert.deepStrictEqual(edited.definition, {'max-length': 20, 'message-ttl': 60000, overflow: 'reject-publish'});
     assert.strictEqual(edited.priority, 3);
@@ -878,7 +888,7 @@ const scenarios = {
     await window.visit('queues', '/', 'short-1');
     await page.locator('.facts div', {hasText: /^Policyshort$/}).waitFor();
     await page.locator('.facts div', {hasText: /^Operator policytighter$/}).waitFor();
-    await page.locator('.facts div', {hasText: '"max-length":5'}).waitFor();
+    await page.locator('.facts .pairs', {hasText: 'max-length5'}).waitFor();
 
     await window.visit('definitions');
     const [download] = await Promise.all([
@@ -908,6 +918,190 @@ const scenarios = {
     await page.getByText('streams.json was imported only in part.').waitFor();
     await page.getByRole('table', {name: 'Skipped'}).getByText('audit').waitFor();
     assert.strictEqual(await page.getByText('streams.json imported.').count(), 0);
+    await window.close();
+  },
+
+  async virtualHosts(browser) {
+    await api('PUT', ['users', 'anna'], {password: 'secret', tags: 'management'});
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    let form = await unfold(page, 'Rename the cluster');
+    await form.getByLabel('Cluster name').fill('europe');
+    await press(form, 'Rename');
+    await page.locator('header').getByText('europe').waitFor();
+
+    await window.visit('vhosts');
+    form = await unfold(page, 'Add a virtual host');
+    await form.getByLabel('Name').fill('stage');
+    await form.getByLabel('Tags').fill('qa, eu');
+    await form.getByLabel('Default queue type').selectOption('quorum');
+    await form.getByLabel('Protect from deletion').check();
+    await press(form, 'Add');
+    await page.getByRole('link', {name: 'stage'}).click();
+    await page.getByRole('heading', {name: 'Data rates'}).waitFor();
+    form = await unfold(page, 'Change this virtual host');
+    await form.getByLabel('Description').fill('for tests');
+    await press(form, 'Change');
+    await page.locator('.facts div', {hasText: /^Descriptionfor tests$/}).waitFor();
+    const vhost = await api('GET', ['vhosts', 'stage']);
+    assert.deepStrictEqual([vhost.tags, vhost.default_queue_type, vhost.protected_from_deletion], [['eu', 'qa'], 'quorum', true]);
+    await form.getByLabel('Protect from deletion').uncheck();
+    await press(form, 'Change');
+    await page.locator('.facts div', {hasText: /^Protected from deletionno$/}).waitFor();
+
+    form = await unfold(page, 'Set a permission');
+    await form.getByLabel('User').fill('anna');
+    await press(form, 'Set');
+    await page.getByRole('table', {name: 'Permissions', exact: true}).getByRole('link', {name: 'anna'}).click();
+    await page.getByRole('heading', {name: 'anna'}).waitFor();
+    form = await unfold(page, 'Set a topic permission');
+    const topics = page.getByRole('table', {name: 'Topic permissions'});
+    for (const exchange of ['amq.topic', 'events']) {
+      await form.getByLabel('Virtual host').selectOption('stage');
+      await form.getByLabel('Exchange').fill(exchange);
+      await form.getByLabel('Write').fill('^{username}');
+      await press(form, 'Set');
+      await topics.getByText(exchange).waitFor();
+    }
+    // Clearing one exchange's topic permission must not lift the restriction on the other.
+    await press(topics.locator('tr', {hasText: 'events'}), 'Clear…');
+    await confirmByName(page, 'stage', 'Clear the topic permission');
+    await topics.getByText('events').waitFor({state: 'detached'});
+    assert.deepStrictEqual(await api('GET', ['topic-permissions']),
+        [{user: 'anna', vhost: 'stage', exchange: 'amq.topic', write: '^{username}', read: '.*'}]);
+
+    form = await unfold(page, 'Change tags and password');
+    await form.getByLabel('impersonator').check();
+    await press(form, 'Change');
+    await page.locator('.badge', {hasText: 'impersonator'}).waitFor();
+    const plain = await Window.open(browser);
+    await plain.login('anna', 'secret');
+    await plain.page.getByRole('link', {name: 'Virtual hosts'}).click();
+    await plain.page.getByRole('link', {name: 'stage'}).click();
+    await plain.page.locator('.facts div', {hasText: /^Default queue typequorum$/}).waitFor();
+    assert.strictEqual(await plain.page.locator('#content form').count(), 0, 'a user who is no administrator is offered changes');
+    await plain.close();
+    await form.getByLabel('No password').check();
+    await press(form, 'Change');
+    await page.getByText('Has no password').waitFor();
+
+    await window.visit('vhosts', 'stage');
+    window.expected.add(404);
+    await press(await unfold(page, 'Delete this virtual host'), 'Delete…');
+    await confirmByName(page, 'stage', 'Delete the virtual host');
+    await page.getByRole('heading', {name: 'Virtual hosts', level: 1}).waitFor();
+    assert.deepStrictEqual((await api('GET', ['vhosts'])).map(one => one.name), ['/']);
+    await window.close();
+  },
+
+  async shovels(browser) {
+    const password = 'sesame p@ss:/%';
+    await api('PUT', ['users', 'mover'], {password, tags: 'policymaker'});
+    await api('PUT', ['permissions', '/', 'mover'], ALL);
+    await api('PUT', ['queues', '/', 'from'], {durable: true});
+    await api('POST', ['exchanges', '/', 'amq.default', 'publish'], {routing_key: 'from', payload: 'x', payload_encoding: 'string', properties: {}});
+    const window = await Window.open(browser);
+    const {page} = window;
+    const showsPassword = shown => shown.evaluate(() =>
+      [document.body.outerHTML, ...[...document.querySelectorAll('input')].map(input => input.value)].some(text => text.includes('sesame')));
+    await window.login();
+    await page.getByRole('link', {name: 'Shovels'}).click();
+    await page.getByText('No shovels.').waitFor();
+    const form = await unfold(page, 'Add or replace a shovel');
+    const save = async (name, secret) => {
+      await form.getByLabel('Name', {exact: true}).fill(name);
+      await form.getByRole('group', {name: 'Source'}).getByLabel('Queue or exchange').fill('from');
+      const destination = form.getByRole('group', {name: 'Destination'});
+      await destination.getByLabel('User').fill('mover');
+      await destination.getByLabel('Password').fill(secret);
+      await destination.getByLabel('Queue or exchange').fill('to');
+      await press(form, 'Save');
+      await page.getByText(`Shovel ${name} saved.`).waitFor();
+    };
+    const row = name => page.getByRole('table', {name: 'Shovels'}).locator('tbody tr', {hasText: name});
+    await save('archive', password);
+    assert.deepStrictEqual((await api('GET', ['parameters', 'shovel', '/', 'archive'])).value, {
+      'src-uri': 'amqp://', 'src-queue': 'from', 'dest-uri': `amqp://mover:${encodeURIComponent(password)}@`, 'dest-queue': 'to', 'ack-mode': 'on-confirm',
+    });
+    await row('archive').waitFor();
+    assert.strictEqual(await showsPassword(page), false);
+    await page.screenshot({path: path.join(shots, 'shovels-1280.png'), fullPage: true});
+    await Promise.all([page.waitForResponse(/archive\/restart$/), press(page, 'Restart archive')]);
+    await page.getByText('Shovel archive is restarting.').waitFor();
+    await save('refused', 'sesame');
+    await press(page, 'Delete refused…');
+    await confirmByName(page, 'refused', 'Delete the shovel');
+    await row('refused').waitFor({state: 'detached'});
+    await window.close();
+
+    // A policymaker may not read the status, so the page lists the parameters, which contain the passwords.
+    const maker = await Window.open(browser);
+    await maker.login('mover', password);
+    await maker.page.getByRole('link', {name: 'Shovels'}).click();
+    await press(maker.page, 'Delete archive…');
+    assert.strictEqual(await showsPassword(maker.page), false);
+    await confirmByName(maker.page, 'archive', 'Delete the shovel');
+    await maker.page.getByText('No shovels.').waitFor();
+    await maker.close();
+  },
+
+  /** A client with a long name consumes from the elastic queue LONG, with the argument x-member-id. */
+  async layout(browser) {
+    const vhost = `${LONG}.${HOSTILE}`;
+    const settings = {'dead-letter-exchange': LONG, 'dead-letter-routing-key': HOSTILE, 'message-ttl': 86400000, 'max-length': 1000000};
+    await api('PUT', ['cluster-name'], {name: vhost});
+    await api('PUT', ['vhosts', vhost], {description: vhost, tags: vhost});
+    await api('PUT', ['users', vhost], {password: 'x', tags: 'administrator,monitoring'});
+    for (const user of ['guest', vhost]) {
+      await api('PUT', ['permissions', vhost, user], {...ALL, configure: `^${LONG}`});
+      await api('PUT', ['topic-permissions', vhost, user], {exchange: vhost, write: `^${LONG}`, read: '.*'});
+    }
+    await api('PUT', ['vhost-limits', vhost, 'max-queues'], {value: 1000});
+    await api('PUT', ['queues', vhost, `${LONG}.1`], {durable: true, arguments: {[vhost]: {nested: [vhost, {deeper: 1}]}}});
+    await declareRing(LONG, {'payments.dead': 1, [`${LONG}.shard-01`]: 20, [vhost]: 300});
+    await api('PUT', ['policies', '/', vhost], {pattern: `^(${LONG}|payments)`, 'apply-to': 'queues', definition: settings});
+    await api('PUT', ['operator-policies', '/', LONG], {pattern: '.*', 'apply-to': 'queues', definition: {expires: 86400000}});
+    await api('PUT', ['parameters', 'shovel', vhost, vhost], {
+      value: {'src-uri': 'amqp://', 'src-exchange': vhost, 'src-exchange-key': vhost, 'dest-uri': `amqp:///${encodeURIComponent(vhost)}`, 'dest-queue': LONG},
+    });
+    await Promise.all(Array.from({length: 100}, (_, i) => api('POST', ['exchanges', '/', i % 10 ? LONG : 'amq.default', 'publish'], {
+      routing_key: i % 10 ? vhost : LONG, payload: vhost, payload_encoding: 'string', properties: {headers: {[vhost]: vhost}},
+    })));
+    const [[node], [connection], [channel]] = await Promise.all(['nodes', 'connections', 'channels'].map(list => api('GET', [list])));
+    const lists = ['overview', 'nodes', 'routers', 'rings', 'connections', 'channels', 'consumers', 'exchanges', 'queues', 'shovels', 'users',
+      'policies', 'vhosts', 'limits', 'definitions'];
+    const pages = {
+      ...Object.fromEntries(lists.map(list => [list, [list]])),
+      node: ['nodes', node.name], ring: ['rings', '/', LONG], connection: ['connections', connection.name], channel: ['channels', channel.name],
+      exchange: ['exchanges', '/', LONG], elastic: ['queues', '/', LONG], queue: ['queues', vhost, `${LONG}.1`], user: ['users', vhost],
+      vhost: ['vhosts', vhost],
+    };
+    const expected = {
+      queues: 'DLX', consumers: 'x-member-id', connection: 'Data rates', channel: 'Message rates', elastic: 'x-member-id', queue: 'deeper',
+    };
+    const window = await Window.open(browser);
+    const {page} = window;
+    const faults = [];
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    for (const [name, route] of Object.entries(pages)) {
+      await window.visit(...route);
+      await page.getByText('Loading…').waitFor({state: 'detached'});
+      await page.locator('#content').getByText(expected[name] ?? /./).filter({visible: true}).first().waitFor();
+      await page.evaluate(() => document.querySelectorAll('details.folded').forEach(part => { part.open = true; }));
+      if (name === 'ring') {
+        await page.getByLabel('Weight of payments.dead', {exact: true}).fill('400');
+        await page.locator('.moved').waitFor();
+      }
+      for (const width of [390, 1280]) {
+        await page.setViewportSize({width, height: 900});
+        await page.screenshot({path: path.join(shots, `long-${name}-${width}.png`), fullPage: true});
+        faults.push(...[...await page.evaluate(clipped), ...await page.evaluate(inaccessible)].map(fault => `${name} at ${width}: ${fault}`));
+      }
+      assert.doesNotMatch(await page.locator('#content').innerText(), /\{"[\w-]+":(?! )|undefined|NaN|\[object/, name);
+    }
+    assert.deepStrictEqual(faults, []);
     await window.close();
   },
 
@@ -1026,7 +1220,7 @@ const scenarios = {
       await page.locator('.located .bucket').waitFor();
       assert.strictEqual(await page.locator('.ring .sector.dim').count(), 2, 'only the owner stands out');
       assert.deepStrictEqual(await page.evaluate(inaccessible), []);
-      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `wider than ${width}`);
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
       await page.screenshot({path: path.join(shots, `elastic-${width}.png`), fullPage: true});
       await window.close();
     }
@@ -1055,7 +1249,6 @@ const scenarios = {
     const window = await Window.open(browser);
     const {page} = window;
     const row = key => page.locator('.stuck tbody tr', {hasText: key});
-    const press = (where, name) => where.getByRole('button', {name, exact: true}).click();
     const dialog = page.locator('dialog[open]');
     await window.login();
     await page.locator('.banner', {hasText: 'Queues with stuck keys'}).getByRole('link', {name: 'orders'}).click();
@@ -1070,6 +1263,7 @@ const scenarios = {
       await page.setViewportSize({width, height: 900});
       assert.deepStrictEqual(await page.evaluate(inaccessible), []);
       await page.screenshot({path: path.join(shots, `stuck-${width}.png`), fullPage: true});
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
     }
 
     window.expected.add(409);
@@ -1216,6 +1410,25 @@ const scenarios = {
     await hide(false);
     await messages(2);
 
+    const interval = page.getByLabel('Refresh');
+    const choose = async text => {
+      await Promise.all([page.waitForResponse(/\/bindings$/), interval.selectOption(text)]);
+      await page.waitForLoadState('networkidle');
+    };
+    await choose('Refresh: off');
+    await page.reload();
+    await messages(2);
+    assert.strictEqual(await interval.inputValue(), 'off');
+    await publish();
+    await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'watched'])).messages, 3));
+    await page.waitForLoadState('networkidle');
+    asked = 0;
+    await page.clock.runFor(60_000);
+    await api('GET', ['overview']);
+    assert.strictEqual(asked, 0, 'the page refreshes although refreshing is off');
+    await choose('Refresh: 3 s');
+    await messages(3);
+
     // A broker that is gone is told of, and so is its return.
     window.unreachable = true;
     await page.route('**/api/**', route => route.abort());
@@ -1297,6 +1510,25 @@ function closest(colours) {
     least = Math.min(least, Math.hypot(...one.map((value, k) => value - other[k])));
   }));
   return least;
+}
+
+/** Runs in the page: the elements whose content is cut off, spills over or needs sideways scrolling. */
+function clipped() {
+  const page = document.documentElement;
+  const faults = page.scrollWidth > page.clientWidth ? [`the page is ${page.scrollWidth} pixels wide`] : [];
+  // The header shortens its two names on purpose, and form fields scroll their own text.
+  for (const element of document.querySelectorAll('#shell :not(input, select, textarea, svg *, #cluster, #whoami)')) {
+    let isShown = element.checkVisibility();
+    for (let at = element; at; at = at.parentElement) isShown &&= getComputedStyle(at).clipPath === 'none';
+    if (isShown && element.clientWidth > 0 && element.scrollWidth > element.clientWidth + 1) {
+      faults.push(`${element.scrollWidth} pixels in ${element.clientWidth}: ${element.outerHTML.slice(0, 120)}`);
+    }
+  }
+  for (const text of document.querySelectorAll('svg text')) {
+    const [own, drawing] = [text, text.ownerSVGElement].map(element => element.getBoundingClientRect());
+    if (own.width > 0 && (own.left < drawing.left - 1 || own.right > drawing.right + 1)) faults.push(`outside its drawing: ${text.textContent}`);
+  }
+  return faults;
 }
 
 /** Runs in the page: what somebody could not use, or not read. */

@@ -305,6 +305,32 @@ class WebUiIT {
     }
 
     @Test
+    void managesVirtualHostsAndTopicPermissions() throws Exception {
+        play("virtualHosts");
+    }
+
+    @Test
+    void managesShovelsWithoutShowingPasswords() throws Exception {
+        play("shovels");
+    }
+
+    @Test
+    void noPageClipsLongNamesOnADesktopOrAPhone() throws Exception {
+        String name = "com.example.fulfilment.warehouse_replenishment.OrderLineReservationRequested.v2";
+        try (JumpMq broker =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection connection = factory.newConnection(name)) {
+                Channel channel = connection.createChannel();
+                channel.queueDeclare(name, true, false, false, Map.of("x-elastic", true));
+                channel.basicConsume(name, false, Map.of("x-member-id", name), new DefaultConsumer(channel));
+                play("layout", broker);
+            }
+        }
+    }
+
+    @Test
     @Tag("long")
     void staysQuickWithALargeRing() throws Exception {
         play("large");

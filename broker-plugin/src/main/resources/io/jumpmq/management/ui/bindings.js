@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { ignoredNotes } from "./ignored.js";
-import { attempt, confirmByName, choice, field, form, jsonText, notice, table, textInput } from "./parts.js";
+import { attempt, choice, confirmByName, field, form, notice, pairs, table, textInput } from "./parts.js";
 import { argumentsEditor } from "./arguments.js";
 import { exchangeHref, href } from "./routes.js";
 
@@ -53,7 +53,7 @@ export function bindingsTable(view, { caption, side, bindings, weights = false }
                 : { title: "To", cell: b => link(b.vhost, b.destination_type, b.destination) },
             { title: "Type", minor: true, cell: b => (side === "source" ? "exchange" : b.destination_type) },
             { title: weights ? "Weight" : "Routing key", cell: b => h("code", null, b.routing_key) },
-            { title: "Arguments", minor: true, cell: b => [jsonText(b.arguments), ignoredNotes(b)] },
+            { title: "Arguments", minor: true, cell: b => [pairs(b.arguments), ignoredNotes(b)] },
             {
                 title: "Actions",
                 cell: b =>

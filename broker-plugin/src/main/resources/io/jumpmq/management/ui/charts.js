@@ -1,7 +1,7 @@
 // Lines over time, drawn as SVG, with a legend that tells the same as text.
 
 import { h, patch, svg } from "./dom.js";
-import { bytes, time } from "./format.js";
+import { byteRate, bytes, time } from "./format.js";
 import { choice, field } from "./parts.js";
 
 const HEIGHT = 190;
@@ -64,7 +64,7 @@ function draw(host, { title, series, format }) {
     const to = Math.max(...all.map(([at]) => at));
     const from = Math.min(to - 60_000, ...all.map(([at]) => at));
     // Whole numbers: what is shown may be a count.
-    const step = Math.max(1, tick(Math.max(1, ...all.map(([, value]) => value)) / TICKS, format === bytes ? 1024 : 1));
+    const step = Math.max(1, tick(Math.max(1, ...all.map(([, value]) => value)) / TICKS, [bytes, byteRate].includes(format) ? 1024 : 1));
     const top = step * TICKS;
     const x = at => LEFT + ((at - from) / (to - from)) * (width - LEFT - RIGHT);
     const y = value => TOP + (1 - value / top) * (HEIGHT - TOP - BOTTOM);
@@ -130,7 +130,7 @@ export function spanChoice(changed) {
         element: field("Time range", input),
         query: () => {
             const [age, step] = input.value.split("/");
-            return { lengths_age: age, lengths_incr: step, msg_rates_age: age, msg_rates_incr: step };
+            return { lengths_age: age, lengths_incr: step, msg_rates_age: age, msg_rates_incr: step, data_rates_age: age, data_rates_incr: step };
         },
     };
 }

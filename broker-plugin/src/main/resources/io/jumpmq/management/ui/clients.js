@@ -2,13 +2,14 @@
 
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
-import { bytes, count, dateTime, rate } from "./format.js";
+import { byteRate, bytes, count, dateTime, duration, rate } from "./format.js";
 import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, badge, card, confirmByName, facts, jsonText, notice, table } from "./parts.js";
+import { attempt, badge, badges, card, confirmByName, facts, notice, pairs, table } from "./parts.js";
 import { href } from "./routes.js";
+import { CHANNEL_RATES, chartsCard, DATA_RATES } from "./traffic.js";
 
-const octets = perSecond => `${bytes(perSecond)}/s`;
+const timeout = millis => (millis < 60_000 ? `${count(millis)} ms` : duration(millis));
 const state = client => badge(client.state ?? "?", client.state === "running" ? "good" : "plain");
 
 /** The column of what clients call themselves; `of` finds where it is told. */
@@ -26,8 +27,8 @@ const CONNECTION_COLUMNS = [
     { title: "State", sort: "state", cell: state },
     { title: "Protocol", minor: true, cell: c => c.protocol },
     figures("Channels", c => c.channels, count, { sort: "channels" }),
-    figures("From client", c => c.recv_oct_details?.rate, octets, { minor: true, sort: "recv_oct_details.rate" }),
-    figures("To client", c => c.send_oct_details?.rate, octets, { minor: true, sort: "send_oct_details.rate" }),
+    figures("From client", c => c.recv_oct_details?.rate, byteRate, { minor: true, sort: "recv_oct_details.rate" }),
+    figures("To client", c => c.send_oct_details?.rate, byteRate, { minor: true, sort: "send_oct_details.rate" }),
     { title: "TLS", extra: true, cell: c => (c.ssl ? (c.ssl_protocol ?? "yes") : "no") },
     { title: "Connected at", sort: "connected_at", extra: true, cell: c => dateTime(c.connected_at) },
     { title: "Client library", extra: true, cell: c => c.client_properties?.product ?? "–" },
@@ -55,12 +56,13 @@ const QUEUE = {
 };
 const CHANNEL = { title: "Channel", sort: "channel_details.name", cell: c => channelLink(c.channel_details?.name) };
 const CLIENT = clientColumn("channel_details.", c => c.channel_details);
-const USER = { title: "User", minor: true, sort: "channel_details.user", cell: c => c.channel_details?.user };
+const USER = { title: "User", extra: true, sort: "channel_details.user", cell: c => c.channel_details?.user };
 const SUBSCRIPTION = [
     { title: "Consumer tag", sort: "consumer_tag", cell: c => [c.consumer_tag, ignoredNotes(c)] },
-    { title: "Active", minor: true, cell: c => (c.active ? "yes" : "waiting") },
-    { title: "Ack required", minor: true, cell: c => (c.ack_required ? "yes" : "no") },
+    { title: "Mode", cell: c => badges([c.active ? "active" : "waiting", c.ack_required ? "manual ack" : "auto ack", c.exclusive && "exclusive"]) },
     { title: "Prefetch", numeric: true, minor: true, cell: c => count(c.prefetch_count) },
+    { title: "Timeout", numeric: true, minor: true, cell: c => (c.ack_required && c.consumer_timeout > 0 ? timeout(c.consumer_timeout) : "–") },
+    { title: "Arguments", cell: c => pairs(c.arguments) },
 ];
 
 /** Consumers as the page of their queue shows them. */
@@ -114,6 +116,7 @@ export function connectionPage(view) {
     const [name] = view.names;
     const what = h("div");
     const channels = h("div");
+    const charts = chartsCard(view, DATA_RATES);
     const close = async () => {
         const sure = await confirmByName({
             title: "Close this connection?",
@@ -131,12 +134,14 @@ export function connectionPage(view) {
     };
     view.title(name);
     view.add(
+        charts.element,
         card("Connection", what),
         card("Channels", channels),
         h("div", { class: "actions" }, h("button", { type: "button", class: "danger", onclick: close }, "Close the connection")),
     );
     view.live(async () => {
-        const c = await view.get(["connections", name]);
+        const c = await view.get(["connections", name], charts.query());
+        charts.draw(c);
         patch(
             what,
             facts([
@@ -151,7 +156,7 @@ export function connectionPage(view) {
                 ["Frame max", bytes(c.frame_max)],
                 ["From client", bytes(c.recv_oct)],
                 ["To client", bytes(c.send_oct)],
-                ["Client properties", jsonText(c.client_properties)],
+                ["Client properties", pairs(c.client_properties)],
             ]),
         );
         const all = await view.get(["connections", name, "channels"]);
@@ -163,10 +168,12 @@ export function channelPage(view) {
     const [name] = view.names;
     const what = h("div");
     const consumers = h("div");
+    const charts = chartsCard(view, CHANNEL_RATES);
     view.title(name);
-    view.add(card("Channel", what), card("Consumers", consumers));
+    view.add(charts.element, card("Channel", what), card("Consumers", consumers));
     view.live(async () => {
-        const c = await view.get(["channels", name]);
+        const c = await view.get(["channels", name], charts.query());
+        charts.draw(c);
         const connection = c.connection_details?.name;
         patch(
             what,

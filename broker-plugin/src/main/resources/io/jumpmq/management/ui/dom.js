@@ -1,5 +1,7 @@
 // Elements, and keeping them up to date. Text only ever becomes text nodes: names are whatever a client chose.
 
+import { STACKED } from "./fit.js";
+
 const SVG = "http://www.w3.org/2000/svg";
 const HANDLERS = [
     "onclick", "oninput", "onchange", "onsubmit", "onpointerenter", "onpointerleave", "onpointermove", "onfocus", "onblur",
@@ -92,8 +94,8 @@ function update(old, fresh) {
         return;
     }
     for (const { name } of [...old.attributes]) {
-        // Whether a part is unfolded is the user's to say.
-        if (!fresh.hasAttribute(name) && name !== "open") {
+        // Whether a part is unfolded is the user's to say, and whether a table is stacked depends on its width.
+        if (!fresh.hasAttribute(name) && name !== "open" && name !== STACKED) {
             old.removeAttribute(name);
         }
     }

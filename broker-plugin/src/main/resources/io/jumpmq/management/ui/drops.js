@@ -10,7 +10,7 @@ const COLUMNS = [
     { title: "Rate", numeric: true, cell: row => (row.rate > 0 ? badge(rate(row.rate), "change") : rate(row.rate)) },
 ];
 
-/** Turns the successive overviews of one page into tables of totals and rates. */
+/** Builds the table of totals and rates from successive responses of `/api/overview`. */
 export class DropTable {
     #previous = null;
 
@@ -19,7 +19,7 @@ export class DropTable {
             return h("p", { class: "empty" }, "Viewing dropped messages requires the “monitoring” tag.");
         }
         const now = { at: performance.now(), totals: overview.message_drops, missing: String(overview.unanswered_nodes) };
-        // The totals jump when a node stops or starts to answer, which is no rate.
+        // The totals jump when a node stops or starts to answer, so no rate is computed across such a change.
         const before = this.#previous?.missing === now.missing ? this.#previous : null;
         this.#previous = now;
         const rows = Object.entries(now.totals)

@@ -6,7 +6,7 @@ import { card, table } from "./parts.js";
 
 const MILLISECONDS = ["member-grace", "member-ttl", "delayed-retry-min", "delayed-retry-max", "deduplication-window"];
 
-/** What it means that a setting has no value. */
+/** The text to show for each setting when it has no value. */
 const UNSET = {
     "hash-header": "none: the key is the routing key",
     "delayed-retry-multiplier": "none: delays grow linearly",

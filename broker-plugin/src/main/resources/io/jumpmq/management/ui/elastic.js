@@ -24,7 +24,7 @@ const asDestination = member => ({ destination: member.id, destination_type: "me
 const keyName = ({ key }) => (key === "" ? "(none)" : h("code", null, key));
 const keyOfMember = id => keyOf(asDestination({ id }));
 
-/** A member's buckets are scattered over thousands, so the drawing gathers them into one arc. */
+/** A member's buckets are scattered among thousands of others, so the drawing shows them as one arc. */
 function asRing({ members, bucket_count }) {
     const owners = members.filter(member => member.buckets > 0);
     return {
@@ -34,7 +34,7 @@ function asRing({ members, bucket_count }) {
     };
 }
 
-/** A leader of an earlier release gives no verdict. */
+/** The broker's diagnosis of the queue's load. A queue leader that runs an earlier release sends none. */
 function verdictBanner({ verdict }, connection) {
     if (verdict?.kind === "keeps_up") {
         return h("p", { class: "banner", "data-key": "verdict" }, verdict.summary);
@@ -116,7 +116,7 @@ export class ElasticMembers {
             return { balance: "keys", hot_keys: [], ...(await this.#view.get(this.#path)) }; // Older nodes omit these.
         } catch (error) {
             if (error.status === UNAVAILABLE) {
-                return null; // The queue is between two leaders; the rest of its page still applies.
+                return null; // The queue is changing its leader; the rest of its page is still valid.
             }
             throw error;
         }
@@ -133,7 +133,7 @@ export class ElasticMembers {
         return id === null ? "–" : [swatch(this.#tones.of(keyOfMember(id))), h("bdi", null, id)];
     }
 
-    /** The name of its active consumer's connection, if tag and id identify that. */
+    /** The connection name of a member's active consumer, if the consumer tag and member id identify one. */
     #connection({ id, named, consumer_tags }) {
         const [consumer, other] = this.#consumers.filter(
             one => one.consumer_tag === consumer_tags[0] && (!named || String(one.arguments?.["x-member-id"]) === id),

@@ -2,15 +2,15 @@
 
 import { argumentsEditor } from "./arguments.js";
 import { bindTo, bindingsTable } from "./bindings.js";
-import { drawLines, growth, spanChoice } from "./charts.js";
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { count, rate } from "./format.js";
 import { conflictNotes, ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, textInput } from "./parts.js";
+import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { exchangeHref, href } from "./routes.js";
+import { chartsCard, messageRates } from "./traffic.js";
 import { vhostChoice } from "./vhosts.js";
 
 const HASHING = "x-consistent-hash";
@@ -131,17 +131,16 @@ export function exchangePage(view) {
     const isDefault = name === "amq.default";
     const warnings = h("div", { class: "banners" });
     const what = h("div");
-    const plot = h("div", { class: "plot" });
     const outgoing = h("div");
     const incoming = h("div");
     const bind = h("div");
     const links = h("span");
-    const span = spanChoice(() => view.refresh());
+    const charts = chartsCard(view, messageRates("publish_in", "publish_out"));
     view.title(isDefault ? shownName("") : name, links);
     view.add(
         warnings,
         card("Exchange", what),
-        h("div", { class: "card" }, span.element, plot),
+        charts.element,
         card("Outgoing bindings", outgoing, bind),
         card("Incoming bindings", incoming),
         folded("Publish a message", publishForm(view, vhost, name)),
@@ -150,7 +149,7 @@ export function exchangePage(view) {
         view.add(folded("Delete this exchange", deleteForm(view, vhost, name)));
     }
     view.live(async () => {
-        const exchange = await view.get(["exchanges", vhost, name], span.query());
+        const exchange = await view.get(["exchanges", vhost, name], charts.query());
         const weights = hasRing(exchange);
         patch(warnings, ignoredNotes(exchange), conflictNotes(exchange));
         patch(links, weights && h("a", { class: "button", href: href("rings", vhost, name) }, "View ring"));
@@ -161,19 +160,10 @@ export function exchangePage(view) {
                 ["Type", exchange.type],
                 ...(exchange.holding_queue ? delayFacts(vhost, exchange) : []),
                 ["Features", features(exchange)],
-                ["Arguments", jsonText(exchange.arguments)],
+                ["Arguments", pairs(exchange.arguments)],
             ]),
         );
-        const line = (title, field, tone) => ({
-            name: title,
-            tone,
-            points: growth(exchange.message_stats?.[`${field}_details`]),
-        });
-        drawLines(plot, {
-            title: "Message rates",
-            format: rate,
-            series: [line("In", "publish_in", 0), line("Out", "publish_out", 1)],
-        });
+        charts.draw(exchange);
         if (!bind.hasChildNodes() && !isDefault) {
             bind.append(folded("Add a binding", bindTo(view, vhost, name, { weights })));
         }

@@ -47,6 +47,10 @@ export function bytes(value) {
     return `${scaled >= 100 || unit === 0 ? WHOLE.format(scaled) : FINE.format(scaled)} ${units[unit]}`;
 }
 
+export function byteRate(value) {
+    return given(value) ? `${bytes(value)}/s` : NONE;
+}
+
 export function duration(millis) {
     if (!given(millis)) {
         return NONE;

@@ -5,7 +5,7 @@ import { count } from "./format.js";
 import { attempt, card, choice, field, folded, form, notice, table, textInput } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
-/** Adds the limits of one kind of owner, and returns the function that updates them. */
+/** Adds the card with the limits of either virtual hosts or users, and returns the function that updates them. */
 function section(view, { kind, noun, owner, names }) {
     const resource = `${kind}-limits`;
     const list = h("div");

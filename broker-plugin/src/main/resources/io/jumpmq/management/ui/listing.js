@@ -10,7 +10,7 @@ const PAGE_SIZES = ["50", "100", "500"];
 /**
  * Shows a list, and keeps it up to date.
  *
- * @param resource the API's name of the list
+ * @param resource the API's path of the list
  * @param filter what the field to search by is called
  * @param byVhost whether it is narrowed to the chosen virtual host
  */
@@ -66,7 +66,7 @@ export function listing(view, { resource, byVhost = true, noun, filter: label = 
         change: by => change({ sort: by, reverse: state.sort === by && !state.reverse }),
     };
     view.live(async () => {
-        const path = byVhost && view.vhost !== "" ? [resource, view.vhost] : [resource];
+        const path = [...resource.split("/"), ...(byVhost && view.vhost !== "" ? [view.vhost] : [])];
         const answer = await view.get(path, {
             page: state.page,
             page_size: state.size,

@@ -3,6 +3,7 @@
 import { showAlarms } from "./alarms.js";
 import { ApiError, call, forget, remember, remembered } from "./api.js";
 import { h, patch } from "./dom.js";
+import { keepTablesFitted } from "./fit.js";
 import { notice } from "./parts.js";
 import { current, href, replaceQuery } from "./routes.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./clients.js";
@@ -15,10 +16,11 @@ import { policiesPage } from "./policies.js";
 import { queuePage, queuesPage } from "./queues.js";
 import { ringPage, ringsPage } from "./ring.js";
 import { routersPage } from "./routers.js";
+import { shovelsPage } from "./shovels.js";
 import { userPage, usersPage } from "./users.js";
-import { vhostsPage } from "./vhosts.js";
+import { vhostPage, vhostsPage } from "./vhosts.js";
 
-const REFRESH_MILLIS = 3000;
+const REFRESH = "jumpmq.refresh";
 const VHOST = "jumpmq.vhost";
 const THEME = "jumpmq.theme";
 const THEMES = ["auto", "light", "dark"];
@@ -34,14 +36,16 @@ const PAGES = {
     consumers: { title: "Consumers", list: consumersPage },
     exchanges: { title: "Exchanges", list: exchangesPage, one: exchangePage, names: 2 },
     queues: { title: "Queues", list: queuesPage, one: queuePage, names: 2 },
+    shovels: { title: "Shovels", list: shovelsPage, tags: ["administrator", "monitoring", "policymaker"] },
     users: { title: "Users", list: usersPage, one: userPage, names: 1, tags: ["administrator"] },
     policies: { title: "Policies", list: policiesPage, tags: ["administrator", "policymaker"] },
-    vhosts: { title: "Virtual hosts", list: vhostsPage },
+    vhosts: { title: "Virtual hosts", list: vhostsPage, one: vhostPage, names: 1 },
     limits: { title: "Limits", list: limitsPage, tags: ["administrator"] },
     definitions: { title: "Definitions", list: definitionsPage, tags: ["administrator"] },
 };
 
 const element = id => document.getElementById(id);
+const refreshes = () => element("refresh").value !== "off";
 let user = null;
 let shown = null;
 
@@ -90,6 +94,11 @@ class View {
         return loadVhosts();
     }
 
+    /** Shows the cluster's name in the header. */
+    showClusterName(name) {
+        showClusterName(name);
+    }
+
     /** Calls this now, and again every few seconds while the page is looked at. */
     live(update) {
         this.update = update;
@@ -118,8 +127,8 @@ class View {
             }
             patch(this.problem, h("p", { class: "banner problem", role: "alert" }, error.message));
         }
-        if (round === this.rounds && !this.left.signal.aborted && !document.hidden) {
-            this.timer = setTimeout(() => this.refresh(), REFRESH_MILLIS);
+        if (round === this.rounds && !this.left.signal.aborted && !document.hidden && refreshes()) {
+            this.timer = setTimeout(() => this.refresh(), 1000 * element("refresh").value);
         }
     }
 
@@ -192,11 +201,17 @@ async function loadVhosts() {
     select.value = vhosts.some(vhost => vhost.name === wanted) ? wanted : "";
 }
 
+function showClusterName(name) {
+    element("cluster").textContent = name;
+    element("cluster").title = `Cluster ${name}`;
+}
+
 async function enter() {
     user = await call("GET", ["whoami"]);
     // RabbitMQ gave tags as one text until 3.9.
     user.tags = Array.isArray(user.tags) ? user.tags : String(user.tags).split(",");
-    await loadVhosts();
+    const [cluster] = await Promise.all([call("GET", ["cluster-name"]), loadVhosts()]);
+    showClusterName(cluster.name);
     element("whoami").textContent = user.name;
     element("navigation").replaceChildren(
         h(
@@ -262,11 +277,15 @@ element("vhost").addEventListener("change", event => {
     sessionStorage.setItem(VHOST, event.target.value);
     show(false);
 });
+element("refresh").addEventListener("change", event => {
+    localStorage.setItem(REFRESH, event.target.value);
+    shown.refresh();
+});
 element("theme").addEventListener("click", () =>
     theme(THEMES[(THEMES.indexOf(localStorage.getItem(THEME) ?? "auto") + 1) % THEMES.length]),
 );
 addEventListener("hashchange", () => user && show());
-document.addEventListener("visibilitychange", () => (document.hidden ? shown?.pause() : shown?.refresh()));
+document.addEventListener("visibilitychange", () => (document.hidden || !refreshes() ? shown?.pause() : shown?.refresh()));
 addEventListener("unhandledrejection", event => {
     if (event.reason?.name === "AbortError") {
         event.preventDefault();
@@ -276,6 +295,10 @@ addEventListener("unhandledrejection", event => {
 });
 
 theme(THEMES.includes(localStorage.getItem(THEME)) ? localStorage.getItem(THEME) : "auto");
+if ([...element("refresh").options].some(option => option.value === localStorage.getItem(REFRESH))) {
+    element("refresh").value = localStorage.getItem(REFRESH);
+}
+keepTablesFitted();
 if (remembered()) {
     enter().catch(error => logout(error.status === 401 ? "Please log in again." : error.message));
 } else {

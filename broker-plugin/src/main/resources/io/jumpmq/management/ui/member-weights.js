@@ -1,4 +1,4 @@
-// Sets the weight of an elastic queue's member, after showing what that moves.
+// Sets the weight of an elastic queue's member, after a preview of the keys that the change moves.
 
 import { h } from "./dom.js";
 import { counted, percent } from "./format.js";

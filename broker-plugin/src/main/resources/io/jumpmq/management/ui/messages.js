@@ -1,8 +1,8 @@
-// Looking at a queue's messages, and returning dead letters.
+// The forms that peek at a queue's messages and redrive dead letters.
 
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
-import { checkbox, confirm, facts, field, form, jsonText, table, textInput } from "./parts.js";
+import { checkbox, confirm, facts, field, form, pairs, table, textInput } from "./parts.js";
 
 /** A message that was fetched or peeked at. */
 export function shownMessage(message, index = 0) {
@@ -15,14 +15,14 @@ export function shownMessage(message, index = 0) {
             ["Routing key", h("code", null, message.routing_key)],
             "redelivered" in message && ["Redelivered", message.redelivered ? "yes" : "no"],
             "due_at" in message && ["Due", dateTime(message.due_at)],
-            ["Properties", jsonText(message.properties)],
             ["Payload", `${bytes(message.payload_bytes)}, ${encoding}`],
+            ["Properties", pairs(message.properties)],
         ]),
         h("pre", { tabindex: 0 }, message.payload),
     );
 }
 
-/** Why a get or a move found no message. */
+/** Explains why a get or a move found no message. */
 export function whyNoMessage({ messages_ready: ready, messages_unacknowledged: unacknowledged }) {
     if (ready > 0) {
         const cause = "wait for an acknowledgement, a retry, a paused key or a ring change";
@@ -31,7 +31,7 @@ export function whyNoMessage({ messages_ready: ready, messages_unacknowledged: u
     return unacknowledged > 0 ? "All messages are with consumers, unacknowledged." : "The queue is empty.";
 }
 
-/** The fields for a key. `value()` gives it as the API takes it, or null if it is empty. */
+/** The fields for a key. `value()` returns the key in the API's format, or null if it is empty. */
 export function keyFields(label, hint, attributes) {
     const text = textInput(attributes);
     const hex = checkbox("Hexadecimal bytes", {});
@@ -41,7 +41,7 @@ export function keyFields(label, hint, attributes) {
     };
 }
 
-/** The first message of a key, which may be empty. */
+/** Peeks at the first message with a key. The key may be the empty string. */
 export function firstOfKey(view, vhost, name, key) {
     return view.get(["queues", vhost, name, "keys", "first"], new URLSearchParams(key));
 }

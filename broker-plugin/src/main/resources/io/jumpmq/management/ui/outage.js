@@ -1,4 +1,4 @@
-// How an outage looks: the states of queues, and the banners of rings and of the cluster.
+// Shows outages: badges for the states of queues, and banners for rings and the cluster.
 
 import { h } from "./dom.js";
 import { percent, someOf } from "./format.js";
@@ -19,7 +19,7 @@ export function outageBanner(key, headline, ...details) {
     return h("p", { class: "banner outage", "data-key": key }, h("strong", { role: "alert" }, headline), " ", details);
 }
 
-/** The first of some destinations, and the nodes of all. */
+/** Names the first few destinations, and the nodes of all of them. */
 export function listed(destinations) {
     const nodes = [...new Set(destinations.map(d => d.node).filter(Boolean))].sort();
     return someOf(destinations.map(d => d.destination)) + (nodes.length > 0 ? ` (on ${nodes.join(", ")})` : "");
@@ -41,7 +41,7 @@ export function ringBanners(ring) {
     ];
 }
 
-/** One banner for all rings of a list that have keys down. */
+/** One banner for all rings in a list that route keys to destinations that are down. */
 export function ringsBanner(rings) {
     const worst = rings.filter(ring => ring.down_share > 0).sort((a, b) => b.down_share - a.down_share);
     const shares = worst.map(ring => `${percent(ring.down_share)} on ${ring.exchange}`);
@@ -49,7 +49,7 @@ export function ringsBanner(rings) {
     return worst.length > 0 && outageBanner("rings", "Keys are down:", h("a", { href: target }, someOf(shares)));
 }
 
-/** A banner if the node that serves the pages cannot reach others. */
+/** A banner if the node that serves the pages cannot reach other nodes. */
 export function clusterBanner(cluster) {
     const names = cluster.nodes.filter(node => !node.reachable).map(node => node.name);
     const [subject, their] = names.length === 1 ? [`Node ${names[0]} is`, "Its"] : [`Nodes ${names.join(", ")} are`, "Their"];

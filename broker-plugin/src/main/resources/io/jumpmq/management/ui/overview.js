@@ -1,27 +1,19 @@
 // The whole broker at a glance.
 
-import { drawLines, growth, levels, spanChoice } from "./charts.js";
 import { h, patch } from "./dom.js";
 import { DropTable } from "./drops.js";
 import { count, rate } from "./format.js";
 import { nodesTable } from "./nodes.js";
 import { incomplete, ringsBanner, routersBanner } from "./outage.js";
-import { card, table } from "./parts.js";
+import { card, field, folded, form, notice, table, textInput } from "./parts.js";
 import { href } from "./routes.js";
 import { stuckQueuesBanner } from "./stuck.js";
+import { CHANNEL_RATES, chartsCard, QUEUED_MESSAGES } from "./traffic.js";
 
-const RATES = [
-    ["publish", "Published", 0],
-    ["confirm", "Confirmed", 1],
-    ["deliver_get", "Deliver/get", 2],
-    ["ack", "Acknowledged", 3],
-    ["redeliver", "Redelivered", 4],
-    ["drop_unroutable", "Unroutable, dropped", 5],
-];
-const DEPTHS = [
-    ["messages_ready", "Ready", 0],
-    ["messages_unacknowledged", "Unacknowledged", 1],
-    ["messages", "Total", 2],
+const CHURN = [
+    ["Connections", "connection_created", "connection_closed"],
+    ["Channels", "channel_created", "channel_closed"],
+    ["Queues", "queue_created", "queue_deleted"],
 ];
 
 const LISTENER_COLUMNS = [
@@ -38,12 +30,34 @@ const TOTALS = [
     ["consumers", "Consumers"],
 ];
 
+function churnTable(churn) {
+    const figure = counter => [count(churn[counter]), h("small", null, ` (${rate(churn[`${counter}_details`]?.rate)})`)];
+    const columns = [
+        { title: "Objects", cell: ([name]) => name },
+        { title: "Created", numeric: true, cell: ([, created]) => figure(created) },
+        { title: "Closed or deleted", numeric: true, cell: ([, , ended]) => figure(ended) },
+    ];
+    return table({ caption: "Churn", columns, rows: CHURN });
+}
+
+function renameForm(view) {
+    const name = textInput({ required: true });
+    return form({
+        button: "Rename",
+        fields: [field("Cluster name", name)],
+        submit: async () => {
+            await view.send("PUT", ["cluster-name"], { body: { name: name.value } });
+            notice(`Cluster renamed to ${name.value}.`);
+            await view.refresh();
+        },
+    });
+}
+
 export function overviewPage(view) {
-    const span = spanChoice(() => view.refresh());
+    const charts = chartsCard(view, CHANNEL_RATES, QUEUED_MESSAGES);
     const identity = h("span", { class: "muted" });
     const totals = h("ul", { class: "tiles" });
-    const rates = h("div", { class: "plot" });
-    const depths = h("div", { class: "plot" });
+    const churn = h("div");
     const outage = h("div", { class: "banners" });
     const drops = h("div");
     const dropTable = new DropTable();
@@ -53,22 +67,25 @@ export function overviewPage(view) {
     view.add(
         outage,
         totals,
-        h("div", { class: "card" }, span.element, h("div", { class: "columns" }, rates, depths)),
+        charts.element,
         card("Dropped messages", drops),
         card("Nodes", nodes),
-        card("Listeners", listeners),
+        h("div", { class: "columns" }, card("Churn", churn), card("Listeners", listeners)),
     );
+    if (view.has("administrator")) {
+        view.add(folded("Rename the cluster", renameForm(view)));
+    }
     view.live(async () => {
         const [overview, rings, routers] = await Promise.all([
-            view.get(["overview"], span.query()),
+            view.get(["overview"], charts.query()),
             view.get(["rings"]),
             view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
         ]);
         const dropped = overview.message_drops && Object.values(overview.message_drops).reduce((sum, total) => sum + total, 0);
         patch(outage, ringsBanner(rings), routersBanner(routers), stuckQueuesBanner(overview.stuck_queues), incomplete(overview.unanswered_nodes));
         patch(drops, dropTable.next(overview));
-        const stats = overview.message_stats ?? {};
-        patch(identity, `${overview.cluster_name} · ${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);
+        view.showClusterName(overview.cluster_name);
+        patch(identity, `${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);
         patch(
             totals,
             TOTALS.map(([name, title]) =>
@@ -81,20 +98,8 @@ export function overviewPage(view) {
             ),
             h("li", null, h("b", null, count(dropped)), "Dropped"),
         );
-        drawLines(rates, {
-            title: "Message rates",
-            format: rate,
-            series: RATES.map(([name, title, tone]) => ({ name: title, tone, points: growth(stats[`${name}_details`]) })),
-        });
-        drawLines(depths, {
-            title: "Queued messages",
-            format: count,
-            series: DEPTHS.map(([name, title, tone]) => ({
-                name: title,
-                tone,
-                points: levels(overview.queue_totals?.[`${name}_details`]),
-            })),
-        });
+        charts.draw({ ...overview.queue_totals, message_stats: overview.message_stats });
+        patch(churn, churnTable(overview.churn_rates));
         patch(listeners, table({ caption: "Listeners", columns: LISTENER_COLUMNS, rows: overview.listeners ?? [] }));
         patch(nodes, await nodesTable(view));
     });

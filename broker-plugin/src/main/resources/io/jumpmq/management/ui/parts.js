@@ -32,8 +32,14 @@ export function table({ caption, columns, rows, key, sort, total, empty = "None.
             h("button", { type: "button", class: "sort", onclick: () => sort.change(column.sort) }, column.title),
         );
     };
-    const row = item =>
-        h("tr", { "data-key": key?.(item) }, columns.map(column => h("td", { class: classes(column) }, column.cell(item))));
+    const cell = (column, content) => {
+        const element = h("td", { class: classes(column), "data-label": column.title }, content);
+        if (hasLongWord(element)) {
+            element.classList.add("long");
+        }
+        return element;
+    };
+    const row = item => h("tr", { "data-key": key?.(item) }, columns.map(column => cell(column, column.cell(item))));
     const totals = total && columns.some(column => column.total);
     return h(
         "div",
@@ -52,12 +58,17 @@ export function table({ caption, columns, rows, key, sort, total, empty = "None.
                         "tr",
                         null,
                         h("th", { scope: "row" }, total),
-                        columns.slice(1).map(column => h("td", { class: classes(column) }, column.total?.(rows))),
+                        columns.slice(1).map(column => cell(column, column.total?.(rows))),
                     ),
                 ),
         ),
         rows.length === 0 && h("p", { class: "empty" }, empty),
     );
+}
+
+/** A column is as wide as its longest word, unless that word is so long that it has to be broken. */
+function hasLongWord(node) {
+    return node instanceof Text ? /\S{21}/.test(node.data) : [...node.childNodes].some(hasLongWord);
 }
 
 /** Names and values. */
@@ -69,11 +80,23 @@ export function facts(entries) {
     );
 }
 
-/** One field of an object that can be anything, as text. */
-export function jsonText(value) {
-    return value === null || value === undefined || (typeof value === "object" && Object.keys(value).length === 0)
+/** Arguments, a policy's definition or other fields with any values, as a table of names and values. */
+export function pairs(object) {
+    const entries = Object.entries(object ?? {});
+    return entries.length === 0
         ? "–"
-        : h("code", null, JSON.stringify(value));
+        : h("dl", { class: "pairs" }, entries.map(([name, value]) => [h("dt", null, name), h("dd", null, fieldValue(value))]));
+}
+
+/** A text is quoted only if it could be taken for another type, or if its ends could not be seen. */
+function fieldValue(value) {
+    if (Array.isArray(value)) {
+        return value.length === 0 ? "–" : h("ul", null, value.map(item => h("li", null, fieldValue(item))));
+    } else if (typeof value === "object" && value !== null) {
+        return pairs(value);
+    }
+    const isAmbiguous = typeof value === "string" && /^(|true|false|null|-?\d+(\.\d+)?|".*")$|^\s|\s$/.test(value);
+    return h("code", null, isAmbiguous ? `"${value}"` : String(value));
 }
 
 /** What is set of something, as badges. */

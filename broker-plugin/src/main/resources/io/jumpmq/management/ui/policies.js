@@ -5,7 +5,7 @@ import { h, patch } from "./dom.js";
 import { count } from "./format.js";
 import { conflictNotes, conflictText, ignoredNotes } from "./ignored.js";
 import { LIMITS, POLICY } from "./keys.js";
-import { attempt, card, choice, confirmByName, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
+import { attempt, card, choice, confirmByName, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
 const QUEUES = ["queues", "classic_queues", "quorum_queues", "streams"];
@@ -63,7 +63,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
         { title: "Pattern", cell: p => h("code", null, p.pattern) },
         { title: "Applies to", minor: true, cell: p => p["apply-to"] },
         { title: "Priority", numeric: true, minor: true, cell: p => count(p.priority) },
-        { title: "Definition", cell: p => [jsonText(p.definition), ignoredNotes(p), conflictNotes(p)] },
+        { title: "Definition", cell: p => [pairs(p.definition), ignoredNotes(p), conflictNotes(p)] },
         mayChange && {
             title: "Actions",
             cell: p =>

@@ -2,7 +2,6 @@
 
 import { argumentsEditor } from "./arguments.js";
 import { bindFrom, bindingsTable } from "./bindings.js";
-import { drawLines, growth, levels, spanChoice } from "./charts.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
 import { h, newId, patch } from "./dom.js";
@@ -14,32 +13,31 @@ import { QUEUE_ARGUMENTS } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
 import { isDown, outageBanner, stateBadge } from "./outage.js";
-import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, jsonText, notice, table, textInput } from "./parts.js";
+import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
 import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
 import { stuckBadge, StuckKeys } from "./stuck.js";
+import { chartsCard, messageRates, QUEUED_MESSAGES } from "./traffic.js";
 import { vhostChoice } from "./vhosts.js";
 
-const RATES = [
-    ["publish", "Published", 0],
-    ["deliver_get", "Deliver/get", 2],
-    ["ack", "Acknowledged", 3],
-    ["redeliver", "Redelivered", 4],
-];
-const DEPTHS = [
-    ["messages_ready", "Ready", 0],
-    ["messages_unacknowledged", "Unacknowledged", 1],
-    ["messages", "Total", 2],
-];
+/** The badges for settings that remove messages or queues, by their policy keys. */
+const MARKS = {
+    TTL: ["message-ttl"],
+    expires: ["expires"],
+    "length limit": ["max-length", "max-length-bytes"],
+    DLX: ["dead-letter-exchange"],
+};
 
 function features(queue) {
+    const isSet = key => (queue.arguments?.[`x-${key}`] ?? queue.effective_policy_definition?.[key]) !== undefined;
     return badges([
         queue.elastic && "elastic",
         queue.durable && "durable",
         queue.auto_delete && "auto-delete",
         queue.exclusive && "exclusive",
+        ...Object.keys(MARKS).filter(mark => MARKS[mark].some(isSet)),
         queue.policy && `policy ${queue.policy}`,
         queue.operator_policy && `operator ${queue.operator_policy}`,
     ]);
@@ -167,21 +165,19 @@ export function queuePage(view) {
     const settings = h("div");
     const members = new ElasticMembers(view, vhost, name);
     const stuck = new StuckKeys(view, vhost, name);
-    const depths = h("div", { class: "plot" });
-    const rates = h("div", { class: "plot" });
     const consumers = h("div");
     const bindings = h("div");
-    const span = spanChoice(() => view.refresh());
+    const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"));
     view.title(name);
     view.add(
         warnings,
         members.banner,
         stuck.element,
+        charts.element,
         card("Queue", what),
         members.element,
         replicas,
         settings,
-        h("div", { class: "card" }, span.element, h("div", { class: "columns" }, depths, rates)),
         card("Consumers", consumers),
         card("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
         folded("Publish a message", publishForm(view, vhost, "amq.default", name)),
@@ -194,7 +190,7 @@ export function queuePage(view) {
     );
     view.live(async () => {
         const [queue, bound] = await Promise.all([
-            view.get(["queues", vhost, name], span.query()),
+            view.get(["queues", vhost, name], charts.query()),
             view.get(["queues", vhost, name, "bindings"]),
         ]);
         const known = current(queue);
@@ -208,36 +204,19 @@ export function queuePage(view) {
                 ["Virtual host", vhost],
                 ["State", state(queue)],
                 ["Features", features(queue)],
-                ["Arguments", jsonText(queue.arguments)],
                 ["Type", queue.arguments["x-queue-type"] === "elastic" ? "elastic, stored as a quorum queue" : queue.type],
                 ["Policy", queue.policy ? h("a", { href: href("policies") }, queue.policy) : "–"],
                 ["Operator policy", queue.operator_policy ? h("a", { href: href("policies") }, queue.operator_policy) : "–"],
-                ["Effective policy", jsonText(queue.effective_policy_definition)],
                 ["Node", queue.node],
                 ["Messages", count(known.messages)],
                 ["Message bytes", bytes(known.message_bytes)],
                 ["In memory", count(known.messages_ram)],
                 ...(known.deduplication ? deduplicationFacts(known.deduplication) : []),
+                ["Arguments", pairs(queue.arguments)],
+                ["Effective policy", pairs(queue.effective_policy_definition)],
             ]),
         );
-        drawLines(depths, {
-            title: "Queued messages",
-            format: count,
-            series: DEPTHS.map(([field, title, tone]) => ({
-                name: title,
-                tone,
-                points: levels(known[`${field}_details`]),
-            })),
-        });
-        drawLines(rates, {
-            title: "Message rates",
-            format: rate,
-            series: RATES.map(([field, title, tone]) => ({
-                name: title,
-                tone,
-                points: growth(known.message_stats?.[`${field}_details`]),
-            })),
-        });
+        charts.draw(known);
         patch(
             consumers,
             table({

@@ -25,7 +25,7 @@ export function warnings(preview) {
     return preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`));
 }
 
-/** The minimum, the warnings, the share of messages, the hot and paused keys that move, and an ordered ring's wait. */
+/** The least possible movement, the warnings, the share of messages, the hot and paused keys that move, and an ordered ring's wait. */
 export function forecast(preview, { listsWarnings = true } = {}) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(

@@ -47,7 +47,7 @@ export function lostOrderNote(lost) {
     return lost !== null && [" ", badge("gave up order", "bad"), " ", h("small", null, CAUSES[lost.cause](lost.queue))];
 }
 
-/** Null unless the ring has given up order. */
+/** A banner if the ring has given up order, and otherwise null. */
 export function lostOrderBanner(ring) {
     const [last] = ring.lost_order;
     if (last === undefined) {
@@ -80,7 +80,7 @@ function state(wait) {
     return wait.messages === null ? badge("unreachable", "bad") : badge("draining");
 }
 
-/** Which queues wait for which; null if none does. */
+/** The card that lists which queues wait for which others, or null if no queue waits. */
 export function waitsCard(view, ring) {
     if (ring.waits.length === 0) {
         return null;

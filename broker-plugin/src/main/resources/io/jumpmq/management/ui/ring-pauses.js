@@ -25,12 +25,12 @@ export function pauseWarning(preview) {
     );
 }
 
-/** Whether the change may go ahead. It asks only if paused keys move. */
+/** Resolves to whether the change may go ahead. The user is asked only if paused keys move. */
 export async function acceptsPauses(preview) {
     return !movesPausedKeys(preview) || confirm({ title: "Move paused keys?", told: [pauseWarning(preview)], button: "Move" });
 }
 
-/** The pauses that earlier changes have left behind; null if there is none. */
+/** A banner for pauses that stayed on a queue when a ring change moved their keys, or null if there are none. */
 export function pausesBanner(ring) {
     const keys = ring.paused_keys.filter(key => key.left_behind);
     if (keys.length === 0) {

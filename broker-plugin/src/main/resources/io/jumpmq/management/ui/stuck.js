@@ -22,12 +22,12 @@ function state(row) {
     return [badge(row.state, color), row.note && h("div", { class: "muted" }, h("small", null, row.note))];
 }
 
-/** Takes the place of a queue's green state. */
+/** The badge that replaces `running` while a queue has stuck keys. */
 export function stuckBadge(keys) {
     return keys > 0 && badge(counted(keys, "stuck key"), "bad");
 }
 
-/** The overview's warning. */
+/** The overview's banner that lists the queues with stuck keys. */
 export function stuckQueuesBanner(queues = []) {
     const link = ({ vhost, name }, index) => [index > 0 && ", ", h("a", { href: href("queues", vhost, name) }, name)];
     return queues.length > 0 && warning("stuck", "Queues with stuck keys:", queues.map(link));
@@ -76,7 +76,7 @@ export class StuckKeys {
         return total;
     }
 
-    /** Only the list has an elastic queue's unacknowledged keys. It needs read permission, and a leader. */
+    /** Fetches the full list, which alone has an elastic queue's unacknowledged keys. That needs read permission and a leader. */
     async #fetch(queue) {
         const known = { total: queue.stuck_keys ?? 0, keys: [] };
         try {

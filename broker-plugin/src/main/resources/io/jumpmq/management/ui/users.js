@@ -1,11 +1,12 @@
 // Users and what they may do.
 
 import { h, patch } from "./dom.js";
-import { attempt, badge, card, checkbox, confirmByName, field, folded, form, notice, table, textInput } from "./parts.js";
+import { badge, card, checkbox, confirmByName, field, folded, form, notice, table, textInput } from "./parts.js";
+import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
 import { vhostChoice } from "./vhosts.js";
 
-const TAGS = ["administrator", "monitoring", "policymaker", "management"];
+const TAGS = ["administrator", "monitoring", "policymaker", "management", "impersonator"];
 
 const tagsOf = user => (Array.isArray(user.tags) ? user.tags : String(user.tags).split(",")).filter(tag => tag !== "");
 
@@ -28,10 +29,18 @@ function tagChoice(chosen) {
     };
 }
 
+const NO_PASSWORD = { password_hash: "" };
+
+/** A checkbox that disables a password's field. */
+function passwordlessChoice(password) {
+    return checkbox("No password, for login by certificate only", { onchange: event => (password.disabled = event.target.checked) });
+}
+
 export function usersPage(view) {
     const list = h("div");
     const name = textInput({ required: true });
     const password = textInput({ type: "password", autocomplete: "new-password", required: true });
+    const passwordless = passwordlessChoice(password);
     const tags = tagChoice([]);
     view.title("Users");
     view.add(
@@ -40,10 +49,10 @@ export function usersPage(view) {
             "Add a user",
             form({
                 button: "Add",
-                fields: [field("Name", name), field("Password", password), tags.element],
+                fields: [field("Name", name), field("Password", password), passwordless.element, tags.element],
                 submit: async () => {
                     await view.send("PUT", ["users", name.value], {
-                        body: { password: password.value, tags: tags.value() },
+                        body: { ...(password.disabled ? NO_PASSWORD : { password: password.value }), tags: tags.value() },
                     });
                     password.value = "";
                     notice(`User ${name.value} added. Set permissions to give it access to a virtual host.`);
@@ -71,12 +80,12 @@ export function usersPage(view) {
 export function userPage(view) {
     const [name] = view.names;
     const what = h("div");
-    const list = h("div");
+    const permissions = permissionCards(view, "user", name, () => vhostChoice(view));
     const change = h("div");
     view.title(name);
     view.add(
         card("User", what),
-        card("Permissions", list, folded("Set a permission", permissionForm(view, name))),
+        ...permissions.elements,
         change,
         folded(
             "Delete this user",
@@ -88,28 +97,6 @@ export function userPage(view) {
             }),
         ),
     );
-    const columns = [
-        { title: "Virtual host", cell: p => p.vhost },
-        { title: "Configure", cell: p => h("code", null, p.configure) },
-        { title: "Write", cell: p => h("code", null, p.write) },
-        { title: "Read", cell: p => h("code", null, p.read) },
-        { title: "Actions", cell: p => h("button", { type: "button", onclick: () => clear(p.vhost) }, "Clear…") },
-    ];
-    const clear = async vhost => {
-        const sure = await confirmByName({
-            title: "Clear this permission?",
-            text: `User ${name} will lose access to virtual host ${vhost}.`,
-            name: vhost,
-            button: "Clear the permission",
-        });
-        if (sure) {
-            await attempt(async () => {
-                await view.send("DELETE", ["permissions", vhost, name]);
-                notice("Permission cleared.");
-                await view.refresh();
-            });
-        }
-    };
     view.live(async () => {
         const user = await view.get(["users", name]);
         patch(
@@ -120,8 +107,7 @@ export function userPage(view) {
         if (!change.hasChildNodes()) {
             change.append(folded("Change tags and password", changeForm(view, user)));
         }
-        const permissions = await view.get(["users", name, "permissions"]);
-        patch(list, table({ caption: "Permissions", columns, rows: permissions, key: p => p.vhost, empty: "No permissions: this user cannot access any virtual host." }));
+        await permissions.update();
     });
 }
 
@@ -144,34 +130,13 @@ function changeForm(view, user) {
     const tags = tagChoice(tagsOf(user));
     return form({
         button: "Change",
-        fields: [field("New password", password, "Leave empty to keep the current password."), tags.element],
+        fields: [field("New password", password, "Leave empty to keep the current password."), passwordlessChoice(password).element, tags.element],
         submit: async () => {
             const { password_hash, hashing_algorithm } = await view.get(["users", user.name]);
             const secret = password.value === "" ? { password_hash, hashing_algorithm } : { password: password.value };
-            await view.send("PUT", ["users", user.name], { body: { ...secret, tags: tags.value() } });
+            await view.send("PUT", ["users", user.name], { body: { ...(password.disabled ? NO_PASSWORD : secret), tags: tags.value() } });
             password.value = "";
             notice(`User ${user.name} updated.`);
-            await view.refresh();
-        },
-    });
-}
-
-function permissionForm(view, name) {
-    const vhost = vhostChoice(view);
-    const [configure, write, read] = ["Configure", "Write", "Read"].map(() => textInput({ value: ".*" }));
-    return form({
-        button: "Set",
-        fields: [
-            field("Virtual host", vhost),
-            field("Configure", configure, "Regular expressions. An empty one grants no access."),
-            field("Write", write),
-            field("Read", read),
-        ],
-        submit: async () => {
-            await view.send("PUT", ["permissions", vhost.value, name], {
-                body: { configure: configure.value, write: write.value, read: read.value },
-            });
-            notice(`User ${name} now has permissions in ${vhost.value}.`);
             await view.refresh();
         },
     });
