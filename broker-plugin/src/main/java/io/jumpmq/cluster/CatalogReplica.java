@@ -349,7 +349,7 @@ final class CatalogReplica implements StateMachine {
             stop("store failure: " + e.getMessage());
             throw new IllegalStateException(e);
         }
-        encode(machine.snapshot(), parts);
+        encode(machine.snapshot(), parts.andThen(part -> machine.noteProgress()));
         entryBytes = 0;
     }
 

@@ -44,8 +44,8 @@ record ControllerHost(ClusterCatalogLog log, Peers peers, Liveness liveness, Pee
     }
 
     @Override
-    public void sendHeartbeats(long spareDiskBytes) {
-        liveness.sendHeartbeats(spareDiskBytes);
+    public void sendHeartbeats(long spareDiskBytes, long extensionMillis) {
+        liveness.sendHeartbeats(spareDiskBytes, extensionMillis);
     }
 
     @Override

@@ -87,9 +87,10 @@ final class Liveness {
         return engine != null && engine.isRunning() && !engine.lacksEntries() && !isDiskStalled;
     }
 
-    void sendHeartbeats(long spareDiskBytes) {
+    void sendHeartbeats(long spareDiskBytes, long extensionMillis) {
         hasDiskAlarm = spareDiskBytes < 0;
-        Heartbeat heartbeat = new Heartbeat(detector.lost(), spareDiskBytes, followsLog(), log.leader());
+        Heartbeat heartbeat =
+                new Heartbeat(detector.lost(), spareDiskBytes, followsLog(), log.leader(), extensionMillis);
         others().forEach(other -> peers.send(other.node(), heartbeat));
     }
 

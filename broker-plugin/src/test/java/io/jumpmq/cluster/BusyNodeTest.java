@@ -15,13 +15,17 @@ import org.junit.jupiter.api.Test;
 
 /** A node applies one log entry for a long time, while the other nodes go on. */
 class BusyNodeTest extends ReplicationScenario {
+    private void stallLeader(long millis) {
+        leader.pause(true);
+        cluster.brokers.run(millis);
+        leader.pause(false);
+    }
+
     private void importOnSlowLeader(int queues, long millisEach) {
         leader.broker().broker().listen(new BrokerListener() {
             @Override
             public void queueDeclared(QueueRecord declared) {
-                leader.pause(true);
-                cluster.brokers.run(millisEach);
-                leader.pause(false);
+                stallLeader(millisEach);
             }
         });
         List<Command> commands = IntStream.range(0, queues)
@@ -46,6 +50,42 @@ class BusyNodeTest extends ReplicationScenario {
         importOnSlowLeader(40, 100);
         assertThat(availabilityVersion()).isEqualTo(version);
         assertThat(cluster.leader(queue)).isSameAs(leader);
+    }
+
+    /** Only this node has stalled, so the others have no stall of their own that would extend their timeout. */
+    @Test
+    void aNodeThatWasJustBusyMayBeSilentForLongerThanTheTimeout() throws IOException {
+        start(3);
+        long version = availabilityVersion();
+        importOnSlowLeader(40, 100);
+
+        stallLeader(3_000);
+        cluster.run(1_000);
+
+        assertThat(availabilityVersion()).isEqualTo(version);
+        assertThat(cluster.leader(queue)).isSameAs(leader);
+    }
+
+    @Test
+    void aBusyNodeThatHangsIsDeclaredDownWhenItsLinksTimeOut() throws IOException {
+        start(3);
+        importOnSlowLeader(40, 100);
+
+        leader.pause(true);
+
+        assertThat(millisUntil("another leader", () -> cluster.leader(queue) != leader))
+                .isLessThan(7_500);
+    }
+
+    @Test
+    void theUsualTimeoutAppliesAgainOnceTheNodeIsNoLongerBusy() throws IOException {
+        start(3);
+        importOnSlowLeader(40, 100);
+        cluster.run(15_000);
+
+        stallLeader(2_500);
+
+        assertThat(cluster.leader(queue)).isNotSameAs(leader);
     }
 
     @Test

@@ -144,7 +144,7 @@ public final class SimulatedStore implements NodeStorage {
     static void snapshot(SimulatedNode node) {
         Loop loop = node.broker().commands().loop();
         JournalRecorder recorder = (JournalRecorder) ((SimulatedStore) node.storage()).store.catalogRecorder();
-        node.execute(loop, () -> loop.run(() -> recorder.snapshot(node.broker().commands()::snapshot)));
+        node.execute(loop, () -> loop.run(() -> recorder.snapshot(node.broker().commands())));
     }
 
     private Tasks tasks(String what) {

@@ -55,7 +55,7 @@ public final class Controller {
         /** Brings the failure detector up to date. */
         void judgePeers(long nowMillis);
 
-        void sendHeartbeats(long spareDiskBytes);
+        void sendHeartbeats(long spareDiskBytes, long extensionMillis);
 
         /** Reports that a queue gets no further replica for lack of disk space. Called at most once a minute. */
         void lacksDiskSpace(QueueRecord queue);
@@ -144,7 +144,7 @@ public final class Controller {
     /** This may be called while a log entry is half applied. */
     public void sendHeartbeats() {
         if (isRunning && host.catalog().cluster().replicates()) {
-            host.sendHeartbeats(spareDiskBytes.getAsLong());
+            host.sendHeartbeats(spareDiskBytes.getAsLong(), detector.extensionMillis(loop.nowMillis()));
         }
     }
 

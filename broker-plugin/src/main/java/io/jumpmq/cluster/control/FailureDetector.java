@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  *
  * <p>Silence counts only while this node runs: its own pause says nothing about the others. After a stall it also gives them more
  * time. All nodes apply the same log, so they are probably busy too, and a needless failover of many queues would stall them again.
+ * A node may also be busy alone, as when it is behind in the log, so its heartbeats ask the others for the same extension.
  */
 public final class FailureDetector {
     /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
@@ -65,15 +66,25 @@ public final class FailureDetector {
      * @param expectsAll false while the cluster has no leader: a node that was never heard may be waiting for one to record its start
      */
     public void advance(long nowMillis, boolean expectsAll) {
-        long gap = advancedMillis == 0 ? 0 : nowMillis - advancedMillis;
-        long step = Math.min(gap, MAX_STEP_MILLIS);
-        extensionMillis = Math.max(extensionMillis - step / 2, Math.min(2 * (gap - step), MAX_EXTENSION_MILLIS));
+        long step = Math.min(gapMillis(nowMillis), MAX_STEP_MILLIS);
+        extensionMillis = extensionMillis(nowMillis);
         advancedMillis = nowMillis;
         peers.values().forEach(peer -> peer.advance(step, extensionMillis, expectsAll));
         List<Cut> cuts = cutsAmong(current().toList());
         peers.values().stream().filter(this::isBehindCut).map(this::cutTo).forEach(cuts::add);
         cutMillis.keySet().retainAll(cuts);
         cuts.forEach(cut -> cutMillis.merge(cut, step, Long::sum));
+    }
+
+    private long gapMillis(long nowMillis) {
+        return advancedMillis == 0 ? 0 : nowMillis - advancedMillis;
+    }
+
+    /** The extension that this node's own stalls call for, including one that still lasts. */
+    public long extensionMillis(long nowMillis) {
+        long gap = gapMillis(nowMillis);
+        long step = Math.min(gap, MAX_STEP_MILLIS);
+        return Math.max(extensionMillis - step / 2, Math.min(2 * (gap - step), MAX_EXTENSION_MILLIS));
     }
 
     public void heard(Incarnation from, Heartbeat heartbeat) {

@@ -14,13 +14,16 @@ import org.jspecify.annotations.Nullable;
  * @param spareDiskBytes how much the sender can store before its disk alarm
  * @param followsLog false while the sender cannot apply the log or act on it, so that it must lead no queue
  * @param leader the catalog's leader; null if the sender knows none
+ * @param extensionMillis how much longer than the timeout the sender asks to be waited for, because it has stalled lately. Release
+ *     0.2.0 neither sends nor reads this
  */
 public record Heartbeat(
         List<Incarnation> lost,
         long spareDiskBytes,
         boolean followsLog,
-        @Nullable NodeId leader) {
-    static final Heartbeat NONE = new Heartbeat(List.of(), 0, true, null);
+        @Nullable NodeId leader,
+        long extensionMillis) {
+    static final Heartbeat NONE = new Heartbeat(List.of(), 0, true, null, 0);
 
     public void write(ByteBuf out) {
         Wire.writeList(
@@ -29,11 +32,17 @@ public record Heartbeat(
         if (leader != null) {
             Wire.writeUuid(out, leader.value());
         }
+        out.writeLong(extensionMillis);
     }
 
     public static Heartbeat read(ByteBuf in) {
         List<Incarnation> lost = Wire.readList(in, from -> new Incarnation(readNode(from), from.readLong()));
-        return new Heartbeat(lost, in.readLong(), in.readBoolean(), in.readBoolean() ? readNode(in) : null);
+        return new Heartbeat(
+                lost,
+                in.readLong(),
+                in.readBoolean(),
+                in.readBoolean() ? readNode(in) : null,
+                in.isReadable() ? in.readLong() : 0);
     }
 
     private static NodeId readNode(ByteBuf in) {

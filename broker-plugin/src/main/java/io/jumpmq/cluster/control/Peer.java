@@ -45,7 +45,7 @@ final class Peer {
         silentMillis += stepMillis;
         connectedMillis += stepMillis;
         deafMillis = hasLost(self) ? deafMillis + stepMillis : 0;
-        long timeoutMillis = TIMEOUT_MILLIS + extensionMillis;
+        long timeoutMillis = TIMEOUT_MILLIS + Math.max(extensionMillis, last.extensionMillis());
         isLost |= absentMillis >= timeoutMillis;
         isUnresponsive |=
                 silentMillis >= timeoutMillis || (isDeaf(extensionMillis) && connectedMillis >= CURRENT_MILLIS);

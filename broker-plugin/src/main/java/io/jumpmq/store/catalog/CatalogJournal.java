@@ -271,11 +271,23 @@ public final class CatalogJournal {
      * @param deletedQueues the ids of deleted queues whose messages are still in the message log
      * @throws NotWrittenException if the disk is full, in which case the current generation continues
      */
-    public synchronized void snapshot(List<Change> catalog, Set<Long> deletedQueues) throws IOException {
-        long next = generation + 1;
+    public void snapshot(List<Change> catalog, Set<Long> deletedQueues) throws IOException {
+        snapshot(catalog, deletedQueues, () -> {});
+    }
+
+    /** Reports progress after each change. It encodes them without the lock, which the store's writer also takes. */
+    void snapshot(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) throws IOException {
         List<byte[]> payloads = new ArrayList<>();
-        catalog.forEach(change -> payloads.add(Records.payload(Records.CHANGE, ChangeCodec.encode(change))));
+        for (Change change : catalog) {
+            payloads.add(Records.payload(Records.CHANGE, ChangeCodec.encode(change)));
+            progress.run();
+        }
         deletedQueues.forEach(queue -> payloads.add(Records.payload(Records.QUEUE_DELETED, queue)));
+        beginGeneration(payloads);
+    }
+
+    private synchronized void beginGeneration(List<byte[]> payloads) throws IOException {
+        long next = generation + 1;
         ByteBuffer snapshot = Segment.content(next, payloads);
         int size = snapshot.limit();
         long length = 2L * Segment.HEAD_BYTES + step + size + Math.max(2 * step, journal == null ? 0 : left());

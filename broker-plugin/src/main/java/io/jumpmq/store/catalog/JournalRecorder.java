@@ -138,14 +138,15 @@ public final class JournalRecorder implements CatalogRecorder {
     @Override
     public void compact(CatalogLog.Machine catalog) {
         if (journal.isLong() && !isSnapshotTooSoon()) {
-            snapshot(catalog::snapshot);
+            snapshot(catalog);
         }
     }
 
     /** Begins a new generation, unless the disk is full. */
-    public void snapshot(Supplier<List<Change>> catalog) {
+    public void snapshot(CatalogLog.Machine catalog) {
         try {
-            begin(catalog.get());
+            List<Change> changes = catalog.snapshot();
+            journal.snapshot(changes, beyond(changes), catalog::noteProgress);
             snapshotFailed = false;
         } catch (NotWrittenException e) {
             LOG.warn("Cannot write a metadata snapshot; will retry: {}", e.getMessage());

@@ -29,7 +29,7 @@ class FailureDetectorTest {
     }
 
     private void hear(Incarnation from, Incarnation... lost) {
-        detector.heard(from, new Heartbeat(List.of(lost), 0, true, null));
+        detector.heard(from, new Heartbeat(List.of(lost), 0, true, null, 0));
     }
 
     /** Time passes in which only C is heard. */
@@ -75,6 +75,24 @@ class FailureDetectorTest {
     }
 
     @Test
+    void aPeerGetsTheExtensionThatItsLastHeartbeatAskedFor() {
+        detector.heard(B, new Heartbeat(List.of(), 0, true, null, 1_000));
+        run(2_750, true);
+        assertThat(detector.lost()).isEmpty();
+
+        run(250, true);
+        assertThat(detector.lost()).containsExactly(B);
+    }
+
+    @Test
+    void aHeartbeatOfAnOlderReleaseAsksForNoExtension() {
+        ByteBuf bytes =
+                Unpooled.buffer().writeInt(0).writeLong(7).writeBoolean(true).writeBoolean(false);
+
+        assertThat(Heartbeat.read(bytes)).isEqualTo(new Heartbeat(List.of(), 7, true, null, 0));
+    }
+
+    @Test
     void aLostConnectionNeedsNoTimeoutUnlessTheNodeIsNew() {
         detector.disconnected(B.node());
         assertThat(detector.lost()).containsExactly(B);
@@ -94,7 +112,7 @@ class FailureDetectorTest {
 
     @Test
     void aHeartbeatIsReadAsItWasWritten() {
-        Heartbeat heartbeat = new Heartbeat(List.of(), 7, false, B.node());
+        Heartbeat heartbeat = new Heartbeat(List.of(), 7, false, B.node(), 1_500);
         ByteBuf bytes = Unpooled.buffer();
         heartbeat.write(bytes);
         assertThat(Heartbeat.read(bytes)).isEqualTo(heartbeat);

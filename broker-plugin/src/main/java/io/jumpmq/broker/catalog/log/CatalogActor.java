@@ -154,6 +154,11 @@ public final class CatalogActor implements CatalogLog.Machine {
         return all;
     }
 
+    @Override
+    public void noteProgress() {
+        loop.noteProgress();
+    }
+
     // What is asked.
 
     private record Request(List<Command> commands, String user, boolean awaited, Consumer<CatalogLog.Outcome> answer) {

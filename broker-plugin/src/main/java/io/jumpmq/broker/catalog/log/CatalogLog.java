@@ -79,6 +79,9 @@ public interface CatalogLog {
         /** The changes that lead to the present state. */
         List<Change> snapshot();
 
+        /** Long work on the catalog's loop calls this between its steps, so that the node's heartbeats go on. */
+        default void noteProgress() {}
+
         /** What there is. */
         Catalog catalog();
 
