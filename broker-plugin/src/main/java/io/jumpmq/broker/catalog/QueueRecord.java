@@ -11,6 +11,7 @@ import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,6 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue as the catalog knows it. */
 public final class QueueRecord implements Destination {
+    /** By their encoding: tables are also equal if their order or the width of a number differs. */
+    private static final Interner<FieldTable> ARGUMENTS = new Interner<>(table -> ByteBuffer.wrap(table.encoded()));
+
+    private static final Interner<QueueSettings> SETTINGS = new Interner<>(settings -> settings);
+
     private final Change.QueueDeclared declared;
     private final @Nullable String delayedExchange;
     private volatile EffectivePolicy policy;
@@ -31,17 +37,26 @@ public final class QueueRecord implements Destination {
     private volatile Change.@Nullable Placement placed;
 
     /** The bindings that lead here. For the catalog's loop. */
-    final Set<SourcedBinding> incoming = new LinkedHashSet<>();
+    final Set<SourcedBinding> incoming = new LinkedHashSet<>(0);
 
     private volatile @Nullable QueuePort port;
     private volatile boolean isDeleted;
     private volatile long epoch;
 
     QueueRecord(Change.QueueDeclared declared, EffectivePolicy policy) {
-        this.declared = declared;
+        this.declared = new Change.QueueDeclared(
+                declared.vhost(),
+                declared.name(),
+                declared.id(),
+                declared.durable(),
+                declared.autoDelete(),
+                declared.home(),
+                declared.owner(),
+                ARGUMENTS.intern(declared.arguments()),
+                declared.elastic());
         this.delayedExchange = HoldingNames.exchangeOf(declared.name(), declared.arguments());
         this.policy = policy;
-        this.settings = QueueArguments.settings(declared, policy, memberWeights);
+        this.settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights));
     }
 
     /** Follows other policies; whether that changes the rules. */
@@ -60,7 +75,7 @@ public final class QueueRecord implements Destination {
 
     private boolean updateSettings() {
         QueueSettings before = settings;
-        settings = QueueArguments.settings(declared, policy, memberWeights);
+        settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights));
         return !settings.equals(before);
     }
 

@@ -32,7 +32,7 @@ final class Requests {
     private final OriginQueue owner;
 
     /** In the order of asking. */
-    private final Set<Request<?>> open = new LinkedHashSet<>();
+    private final Set<Request<?>> open = new LinkedHashSet<>(0);
 
     Requests(OriginQueue owner) {
         this.owner = owner;

@@ -13,6 +13,9 @@ final class IndexBlock {
     static final int POSITIONS = 1024;
     static final int NO_SLOT = -1;
 
+    private static final int FIRST_SLOTS = 2;
+
+    /** A block with no more slots than this is not worth packing. */
     private static final int MIN_SLOTS = 16;
 
     /** A block is worth packing when more than one slot in so many is unused. */
@@ -64,7 +67,7 @@ final class IndexBlock {
 
     IndexBlock(long base, int expectedSlots) {
         this.base = base;
-        int capacity = Math.max(MIN_SLOTS, expectedSlots);
+        int capacity = Math.max(FIRST_SLOTS, expectedSlots);
         places = new long[capacity];
         sizes = new int[capacity];
         bodies = new int[capacity];

@@ -30,7 +30,7 @@ public final class QueueStorage {
     private final boolean hasPriorities;
 
     /** In the order of their positions. */
-    private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>();
+    private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>(0);
 
     /** The paged-out messages of all pagers. */
     public final Sum pagedOut = new Sum();
