@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * RabbitMQ's settings that restrict access and that JumpMQ cannot enforce. Other unsupported settings get a warning; ignoring one of
- * these would admit clients that the operator meant to keep out, so it stops the start.
+ * Checks RabbitMQ's settings that restrict access and that JumpMQ cannot enforce. Other unsupported settings get a
+ * warning. Ignoring one of these would admit clients that the operator meant to keep out, so it stops the start.
  */
 final class AccessRestrictions {
     private static final String UNCONFIGURED = "the OAuth 2 backend needs " + OAuthOptions.ID.key();
@@ -20,7 +20,7 @@ final class AccessRestrictions {
     private final Problems problems;
 
     /**
-     * A check.
+     * Creates the check.
      *
      * @param entries all keys that were given
      */

@@ -1,10 +1,10 @@
 package io.jumpmq.config;
 
 /**
- * Where to listen.
+ * An address to listen on.
  *
- * @param host empty: everywhere
- * @param port 0: any free one; -1: nowhere
+ * @param host empty for all interfaces
+ * @param port 0 for any free port; -1 disables the listener
  */
 public record Address(String host, int port) {
     public static final Address NONE = new Address("", -1);

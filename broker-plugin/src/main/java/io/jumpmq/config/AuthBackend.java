@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What an entry of {@code auth_backends} stands for. */
+/** The meaning of an entry of {@code auth_backends}. */
 public enum AuthBackend {
     INTERNAL,
     OAUTH2,
@@ -38,7 +38,7 @@ public enum AuthBackend {
                 : List.of(INTERNAL);
     }
 
-    /** By number. An entry may have the parts {@code N.authn} and {@code N.authz}. */
+    /** The listed backends, by their number. An entry may have the parts {@code N.authn} and {@code N.authz}. */
     static Map<String, AuthBackend> listed(Settings settings, Option<String> family) {
         Map<String, AuthBackend> listed = new TreeMap<>(Settings.NUMERIC_ORDER);
         settings.members(family)

@@ -2,7 +2,7 @@ package io.jumpmq.config;
 
 import java.util.List;
 
-/** Settings of nodes that belong together. Without any of the first ones, a node is on its own. */
+/** The cluster settings. A node that has no cluster port, peers or discovery setting runs standalone. */
 public final class ClusterOptions {
     public static final Option<Address> PORT = new Option<>(
             "cluster.port",
@@ -114,7 +114,7 @@ public final class ClusterOptions {
                     + "overrides it. client-local (the default): on this node. balanced: on the node with the fewest "
                     + "queues.");
 
-    /** Its older name. */
+    /** The older name of {@code queue_leader_locator}. */
     public static final Option<String> MASTER_LOCATOR = new Option<>(
             "queue_master_locator",
             Kind.choice("client-local", "min-masters", "random"),
@@ -155,7 +155,7 @@ public final class ClusterOptions {
                     + " Kubernetes API. The first node of the list forms the cluster and the others join it,"
                     + " whatever order they start in. cluster.join overrides this.");
 
-    /** RabbitMQ's words, with or without the prefix of its plugins' names. */
+    /** Parses RabbitMQ's names of discovery backends, with or without the plugin prefix. */
     private static Kind<String> backend() {
         Kind<String> word = Kind.choice("classic_config", "dns", "k8s");
         return new Kind<>(
@@ -246,12 +246,15 @@ public final class ClusterOptions {
                 K8S_SERVICE);
     }
 
-    /** Where the environment has the secret itself: it never stands in a file of settings, nor among a process's arguments. */
+    /**
+     * The environment variable that holds the cluster secret. The secret is never part of a settings file or of the
+     * command line.
+     */
     public static final String SECRET_VARIABLE = "JUMPMQ_CLUSTER_SECRET";
 
-    /** What RabbitMQ's nodes have in common, which will do where nothing else is said. */
+    /** The variable with RabbitMQ's Erlang cookie, which serves as the secret if no other is given. */
     public static final String COOKIE_VARIABLE = "RABBITMQ_ERLANG_COOKIE";
 
-    /** That variable, and its name in Bitnami's image. */
+    /** The cookie variable, and its name in Bitnami's image. */
     public static final List<String> COOKIE_VARIABLES = List.of(COOKIE_VARIABLE, "RABBITMQ_ERL_COOKIE");
 }

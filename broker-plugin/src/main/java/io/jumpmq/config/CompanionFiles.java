@@ -33,7 +33,7 @@ final class CompanionFiles {
     /**
      * Reads the directories that were added since the last call.
      *
-     * @param named the file that takes the place of their advanced.config; empty: none does
+     * @param named a file to read instead of their advanced.config; empty if there is none
      */
     void read(String named) {
         Optional<Path> chosen = Stream.of(named, named + ".config")

@@ -17,38 +17,41 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Files in rabbitmq.conf's syntax: lines {@code key = value}, with {@code #} before comments. */
+/** Reads files in rabbitmq.conf's syntax: lines of {@code key = value}, with {@code #} before comments. */
 final class ConfFile {
     private static final String EXTENSION = ".conf";
     private static final String MORE = "conf.d";
     private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
     private static final Pattern COMMENT = Pattern.compile("[ \\t]#");
 
-    /** What is trimmed from keys and lines: also the no-break and zero-width spaces that come along from web pages. */
+    /**
+     * The whitespace that is trimmed from keys and lines. It includes the no-break and zero-width spaces that are
+     * copied from web pages.
+     */
     private static final Pattern PADDING =
             Pattern.compile("^[\\p{Cc}\\p{Cf}\\p{Z}]+|(?<![\\p{Cc}\\p{Cf}\\p{Z}])[\\p{Cc}\\p{Cf}\\p{Z}]++$");
 
-    /** Characters that a value keeps, though they are hard to see or to tell from others. */
+    /** Characters that stay in a value, although they are invisible or easily mistaken for others. */
     private static final Pattern DECEPTIVE =
             Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}\\u2018\\u2019\\u201C\\u201D&&[^ \\t]]");
 
     private static final int MAX_SHOWN = 80;
 
-    /** A line that sets something. */
+    /** One {@code key = value} line, with its location. */
     record Entry(String where, String key, String value) {}
 
     private final Map<String, String> variables;
     private final Problems problems;
 
-    /** A reader that has {@code $(NAME)} stand for the variable of that name. */
+    /** Creates a reader that replaces {@code $(NAME)} with the variable of that name. */
     ConfFile(Map<String, String> variables, Problems problems) {
         this.variables = variables;
         this.problems = problems;
     }
 
     /**
-     * The files that a path means: itself, then those in {@code conf.d} beside it; of a directory those in it. As in RabbitMQ
-     * the extension may be left out. Those in a directory come in the order of their names.
+     * The files to read for a path: the file itself and then those in {@code conf.d} beside it, or all files of a
+     * directory. As in RabbitMQ, the extension may be left out. A directory's files are sorted by name.
      */
     List<Path> files(Path path) {
         if (Files.isDirectory(path)) {
@@ -83,7 +86,7 @@ final class ConfFile {
         return all;
     }
 
-    /** Tells what a file sets, line by line; its mistakes are noted. */
+    /** Passes each entry of a file to the consumer, and records syntax errors as problems. */
     void read(Path file, Consumer<Entry> then) {
         List<TextFile.Line> lines;
         try {
@@ -145,7 +148,7 @@ final class ConfFile {
         return PADDING.matcher(text).replaceAll("");
     }
 
-    /** A malformed line for its error, unless it may hold a secret. */
+    /** Quotes a malformed line for its error message, unless the line may hold a secret. */
     private static String shown(String line) {
         if (line.contains("pass") || line.contains("secret")) {
             return "this line";
@@ -153,7 +156,7 @@ final class ConfFile {
         return "'" + TextFile.visible(line.length() <= MAX_SHOWN ? line : line.substring(0, MAX_SHOWN) + "…") + "'";
     }
 
-    /** Without the comment that may follow, and without quotes. */
+    /** Removes a trailing comment and the quotes from a value. */
     private static String value(String text) {
         String value = text.trim();
         if (value.length() >= 2 && value.startsWith("'") && value.indexOf('\'', 1) > 0) {
@@ -162,7 +165,7 @@ final class ConfFile {
         return COMMENT.split(value, 2)[0].trim();
     }
 
-    /** With variables in place of their names; null when there is no such variable. */
+    /** Substitutes the variables in a value; null if one is undefined. */
     private @Nullable String filled(String where, String value) {
         StringBuilder filled = new StringBuilder();
         Matcher found = VARIABLE.matcher(value);

@@ -1,6 +1,6 @@
 package io.jumpmq.config;
 
-/** A setting that makes no sense: where it is, what it says, and what is allowed. Stops the start. */
+/** An invalid setting, which stops the start. The message gives its location, its value and the allowed values. */
 public final class ConfigException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

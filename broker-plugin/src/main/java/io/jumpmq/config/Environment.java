@@ -11,15 +11,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What environment variables set: {@code JUMPMQ_} and a key in capitals with underscores for dots, and RabbitMQ's own, those
- * of its container image among them. A variable that would set something and cannot stops the start.
+ * Reads settings from environment variables: {@code JUMPMQ_} followed by a key in capitals with underscores for dots,
+ * and RabbitMQ's own variables, including those of its container image. A variable that is meant as a setting but
+ * cannot be applied stops the start.
  */
 final class Environment {
     static final String OURS = "JUMPMQ_";
     private static final String RABBITMQ = "RABBITMQ_";
     private static final String FILE = "_FILE";
 
-    /** Those of the launcher, of the commands that are clients, and of images. */
+    /** The variables that are not settings, because the launcher, the client commands or container images use them. */
     private static final Set<String> NO_SETTINGS = Set.of(
             "JUMPMQ_AMQP_URI",
             "JUMPMQ_CACERT",
@@ -33,7 +34,7 @@ final class Environment {
             "JUMPMQ_USERNAME",
             "JUMPMQ_VERSION");
 
-    /** What Kubernetes, and Docker's links, tell every container about a service of that name. */
+    /** The variables that Kubernetes and Docker links inject into every container for a service with such a name. */
     private static final Pattern INJECTED_NAME =
             Pattern.compile(".*_SERVICE_HOST|.*_SERVICE_PORT(_.*)?|.*_PORT_\\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?");
 
@@ -56,10 +57,10 @@ final class Environment {
             "ERL_FLAGS",
             "ERL_ZFLAGS");
 
-    /** Where RabbitMQ keeps its data, the most exact last. */
+    /** The variables for RabbitMQ's data directory, the most specific last. */
     private static final String[] DATA = {"RABBITMQ_DATA_DIR", "RABBITMQ_MNESIA_BASE", "RABBITMQ_MNESIA_DIR"};
 
-    /** Of RabbitMQ's inner life, or read elsewhere. */
+    /** Variables that concern only RabbitMQ's internals, or that other code reads. */
     private static final Pattern WITHOUT_EFFECT = Pattern.compile("RABBITMQ_(DATA_DIR|MNESIA_BASE|MNESIA_DIR|LOGS"
             + "|NODE_PORT|NODE_IP_ADDRESS|CONFIG_FILES?|VERSION|HOME|PGP_KEY_ID|PID_FILE|KEEP_PID_FILE_ON_EXIT|DIST_PORT"
             + "|ERL(ANG)?_COOKIE|ERL_COOKIE_FILE|SECURE_PASSWORD|USE_LONGNAME|ENABLED_PLUGINS(_FILE)?|PLUGINS_DIR|PLUGINS_EXPAND_DIR|SERVER_.*|CTL_.*|CLI_.*"
@@ -68,7 +69,7 @@ final class Environment {
             + "|PRODUCT_(NAME|VERSION)|DEFAULT_ALLOC_ARGS|ALLOC_ARGS|BOOT_MODULE|SYS_PREFIX|SCRIPTS_DIR|EXT_DIR|BASE"
             + "|ADVANCED_CONFIG_FILE|SERVICENAME|CONSOLE_LOG|BUILD.*)");
 
-    /** What would let somebody in, or keep somebody out. */
+    /** Variables that affect who can connect or publish, and so must not be ignored. */
     private static final Pattern GRAVE =
             Pattern.compile("RABBITMQ_(DEFAULT_.*|SSL_.*|MANAGEMENT_SSL_.*|VM_MEMORY_HIGH_WATERMARK)");
 
@@ -122,7 +123,7 @@ final class Environment {
     private void rabbitmq(String name, String value) {
         Option<?> option = rabbitMqSetting(name);
         if (option != null) {
-            // One that is empty is none, as in RabbitMQ; but an empty password is not to make it guest's.
+            // As in RabbitMQ, an empty variable counts as unset. But an empty password must not fall back to guest's.
             if (!value.isEmpty() || Options.SECRETS.contains(option)) {
                 settings.set(name, option.key(), value);
             }
@@ -137,7 +138,10 @@ final class Environment {
         }
     }
 
-    /** Clients use the name RABBITMQ_PASSWORD too, so it counts only where Bitnami's chart says that it is the first user's. */
+    /**
+     * Clients use the name RABBITMQ_PASSWORD too, so it counts only if Bitnami's chart marks it as the default user's
+     * password.
+     */
     private @Nullable Option<?> rabbitMqSetting(String name) {
         return name.equals("RABBITMQ_PASSWORD")
                         && given("RABBITMQ_SECURE_PASSWORD").equals("yes")
@@ -149,7 +153,7 @@ final class Environment {
         return name.endsWith(FILE) ? name.substring(0, name.length() - FILE.length()) : "";
     }
 
-    /** A user's name or password may come from a file, such as a container's secret; a newline at its end is no part of it. */
+    /** Reads a user name or password from a file, such as a container's secret. A trailing newline is removed. */
     private boolean secretFromFile(String name, @Nullable Option<?> option) {
         if (option == null || !Options.SECRETS.contains(option)) {
             return false;
@@ -167,7 +171,7 @@ final class Environment {
         return true;
     }
 
-    /** Where RabbitMQ would listen, keep its data and its log. */
+    /** Reads RabbitMQ's variables for the listener, the data directory and the log. */
     private void readPlaces() {
         String port = given("RABBITMQ_NODE_PORT");
         String host = given("RABBITMQ_NODE_IP_ADDRESS");
@@ -180,7 +184,7 @@ final class Environment {
         }
         for (String name : DATA) {
             if (!given(name).isEmpty()) {
-                // Its own files may be there.
+                // A subdirectory is used, because RabbitMQ's own files may be in that directory.
                 settings.set(name, Options.DATA_DIRECTORY.key(), given(name) + "/jumpmq");
             }
         }

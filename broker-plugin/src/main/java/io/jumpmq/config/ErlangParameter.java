@@ -53,12 +53,15 @@ final class ErlangParameter {
         translate(application + "." + name, value);
     }
 
-    /** By key. A value without a text has no equivalent in rabbitmq.conf. */
+    /** The translated values, by key. A value without a text has no equivalent in rabbitmq.conf. */
     Map<String, Term> values() {
         return values;
     }
 
-    /** The keys whose earlier values, with all below them, no longer apply: a list replaces a list. */
+    /**
+     * The keys whose earlier values, including those of their subkeys, no longer apply, because a list replaces a whole
+     * list.
+     */
     List<String> replaced() {
         return replaced;
     }
@@ -136,14 +139,14 @@ final class ErlangParameter {
         }
     }
 
-    /** A set of names, which lacks the default one unless it is listed. */
+    /** Translates a list of names into one flag each. The default name is switched off unless it is listed. */
     private void names(String key, String byDefault, Term list) {
         replaced.add(key);
         values.put(key + "." + byDefault, FALSE);
         list.texts().forEach(name -> values.put(key + "." + name, TRUE));
     }
 
-    /** A value, or a pair such as <code>{mem_relative, 1.5}</code>. */
+    /** Translates a limit, which is a plain value or a pair such as <code>{mem_relative, 1.5}</code>. */
     private void limit(String key, String usualKind, Term value) {
         replaced.add(key);
         if (value.isProperty()) {
@@ -162,7 +165,7 @@ final class ErlangParameter {
         }
     }
 
-    /** A port, or a tuple that begins with a host and a port. */
+    /** Translates a listener, which is a port or a tuple that begins with a host and a port. */
     private static Term address(Term listener) {
         if (listener.items().size() < 2) {
             return listener;
@@ -172,7 +175,7 @@ final class ErlangParameter {
                 + listener.texts().get(1));
     }
 
-    /** A text, or a tuple of four or eight numbers. */
+    /** Translates a host, which is a string or a tuple of four or eight numbers. */
     private static String host(Term host) {
         List<String> parts = host.texts();
         if (parts.size() == 8 && parts.stream().allMatch(part -> part.matches("\\d{1,5}"))) {

@@ -13,13 +13,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * RabbitMQ's configuration in Erlang terms: advanced.config, and the arguments of the Erlang VM. A parameter applies if
- * it has an equivalent setting. Any other is named, without its value, and stops the start if it restricts access.
+ * Reads RabbitMQ's configuration in Erlang terms: advanced.config, and the arguments of the Erlang VM. A parameter
+ * applies if it has an equivalent setting. Any other parameter is reported by name, without its value, and stops the
+ * start if it restricts access.
  */
 final class ErlangSettings {
     private static final Pattern DOCUMENT = Pattern.compile("(?:\\s++|%.*+)*+\\[(?:\\s++|%.*+)*+(\\{|]\\s*\\.)");
 
-    /** A flag with the words up to the next one. A dash within a string begins no flag. */
+    /** Matches a flag and the words up to the next flag. A dash within a string does not begin a flag. */
     private static final Pattern ARGUMENT =
             Pattern.compile("(\\S+)((?:\"(?:[^\"\\\\]|\\\\.)*+\"|\\S|\\s(?![-+][A-Za-z]))*+)");
 
@@ -66,7 +67,10 @@ final class ErlangSettings {
         read(file, parameter -> apply(file.toString(), parameter));
     }
 
-    /** Names the settings of a rabbitmq.config, if it exists. RabbitMQ reads either that file or rabbitmq.conf. */
+    /**
+     * Reports the settings of a rabbitmq.config, if it exists, without applying them. RabbitMQ reads either that file
+     * or rabbitmq.conf.
+     */
     void skipFile(Path file) {
         String why = "this file is not read; rename it to advanced.config, or remove it";
         if (Files.isRegularFile(file)) {

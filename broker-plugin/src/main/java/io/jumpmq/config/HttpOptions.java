@@ -4,18 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where an HTTP server listens.
+ * The listener settings of an HTTP server.
  *
- * @param host comes before the address that {@code port} may name
- * @param tlsPort where it listens with TLS
- * @param tlsHost comes before the address that {@code tlsPort} may name
+ * @param host overrides an address that {@code port} contains
+ * @param tlsPort the port of the TLS listener
+ * @param tlsHost overrides an address that {@code tlsPort} contains
  */
 public record HttpOptions(
         Option<Address> port, Option<String> host, Option<Address> tlsPort, Option<String> tlsHost, TlsOptions tls) {
     /**
-     * Under RabbitMQ's names.
+     * Declares the options under a prefix, with RabbitMQ's key names.
      *
-     * @param what what is there, as the beginning of a sentence
+     * @param what describes the server, as the beginning of the help text
      */
     static HttpOptions under(String prefix, String what, int port, int tlsPort) {
         String plain = prefix + ".tcp";

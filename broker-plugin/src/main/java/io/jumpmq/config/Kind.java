@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What values a setting takes.
+ * The type of a setting's value, with its parser and its printer.
  *
  * @param allowed completes the sentence "it must be …"
  */
@@ -18,9 +18,9 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
     private static final Pattern BYTES = Pattern.compile("(\\d{1,18})\\s*([kKmMgGtT]i?)?[bB]?");
 
     /**
-     * Reads a value.
+     * Parses a value.
      *
-     * @throws IllegalArgumentException when it is not allowed; the message says what is
+     * @throws IllegalArgumentException if it is invalid; the message names the allowed values
      */
     T parse(String text) {
         try {
@@ -41,7 +41,10 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 String::valueOf);
     }
 
-    /** A bound, which files set very high to mean none: a larger number counts as the maximum. */
+    /**
+     * A limit. Configuration files use very large numbers to mean "unlimited", so a larger number counts as the
+     * maximum.
+     */
     static Kind<Integer> bound(int min, int max) {
         return new Kind<>(
                 "a whole number from " + min + " (capped at " + max + ")",
@@ -49,7 +52,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 String::valueOf);
     }
 
-    /** As {@link #bound}, or {@code infinity} for the most. */
+    /** As {@link #bound}, but {@code infinity} also means the maximum. */
     static Kind<Integer> boundOrInfinity(int min, int max) {
         Kind<Integer> number = bound(min, max);
         return new Kind<>(
@@ -58,13 +61,13 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 String::valueOf);
     }
 
-    /** As {@link #timeout(long)}, of at most 24 days. */
+    /** As {@link #timeout(long)}, with a maximum of 24 days. */
     static Kind<Integer> timeout() {
         Kind<Long> timeout = timeout(Integer.MAX_VALUE);
         return new Kind<>(timeout.allowed, text -> timeout.parse(text).intValue(), String::valueOf);
     }
 
-    /** Milliseconds, as a {@link #bound}; 0, or one of RabbitMQ's words, for a time that never passes. */
+    /** A timeout in milliseconds, capped like a {@link #bound}. 0, or a word such as {@code infinity}, disables it. */
     static Kind<Long> timeout(long max) {
         return new Kind<>(
                 "a whole number from 0 (capped at " + max + "), or one of undefined, false, infinity",
@@ -79,7 +82,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
         return within(new BigInteger(text).min(BigInteger.valueOf(max)).longValueExact(), min, max);
     }
 
-    /** Whether a text is a larger whole number than the value that it was read as. */
+    /** Whether the text is a whole number that was capped to this smaller value. */
     static boolean wasCapped(String text, Object value) {
         return (value instanceof Integer || value instanceof Long)
                 && text.matches("\\d+")
@@ -151,7 +154,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 text -> text);
     }
 
-    /** How much is logged, in RabbitMQ's words; those that there are not here become the nearest. */
+    /** A log level by RabbitMQ's names. A level that JumpMQ lacks maps to the nearest one. */
     static Kind<String> level() {
         return new Kind<>(
                 "one of debug, info, warning, error, none",
@@ -168,7 +171,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
         return matching("a name such as jumpmq or jumpmq@host", "[\\w.-]+(@[\\w.:-]+)?");
     }
 
-    /** What a URL's path begins with: nothing, or segments; without a slash at its end. */
+    /** A URL path prefix, which may be empty. A trailing slash is removed. */
     static Kind<String> path() {
         Kind<String> path = matching("a path such as /jumpmq", "((/[\\w.~-]+)*)/?");
         return new Kind<>(path.allowed, text -> path.parse(text).replaceFirst("/$", ""), text -> text);
@@ -198,7 +201,7 @@ record Kind<T>(String allowed, Function<String, T> parser, Function<T, String> p
                 text -> text);
     }
 
-    /** A port, perhaps with an address before it; or none. */
+    /** A port, optionally preceded by an address, or {@code none}. */
     static Kind<Address> address() {
         return new Kind<>(
                 "a port from 0 to 65535, or an address and a port such as 127.0.0.1:5672 or [::1]:5672, or none",

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** RabbitMQ's other names for where HTTP listens. Each sets its usual counterpart, unless that is set too. */
+/** RabbitMQ's alternative keys for the HTTP listeners. Each sets its usual counterpart, unless that is set too. */
 final class ListenerAliases {
     private static final Option<Address> PORT = new Option<>(
             "management.listener.port",

@@ -3,16 +3,16 @@ package io.jumpmq.config;
 import java.util.List;
 
 /**
- * What is logged in one place.
+ * The settings of one log output.
  *
- * @param level no less than this
+ * @param level the minimum level
  * @param formatter plaintext or json
  */
 public record LogOptions(Option<String> level, Option<String> formatter) {
     /**
-     * Under RabbitMQ's names.
+     * Declares the options under a prefix, with RabbitMQ's key names.
      *
-     * @param where for the explanation
+     * @param where names the output in the help text
      */
     static LogOptions under(String prefix, String where) {
         return new LogOptions(

@@ -2,7 +2,7 @@ package io.jumpmq.config;
 
 import java.util.List;
 
-/** How clients may log in. */
+/** The settings for client authentication. */
 public final class LoginOptions {
     static final Option<String> BACKENDS = new Option<>(
             "auth_backends.*",

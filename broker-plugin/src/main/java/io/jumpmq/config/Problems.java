@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What is wrong with settings, and what of them is without effect: collected, so that nobody mends one mistake a start. */
+/** Collects invalid and ineffective settings, so that one start reports all of them. */
 final class Problems {
     private static final int MAX_TOLD = 50;
 
@@ -29,20 +29,20 @@ final class Problems {
         notes.add(text);
     }
 
-    /** What somebody wanted, and does not have. */
+    /** Records an unsupported setting whose effect the operator will miss. */
     void missed(String where, String why) {
         missed.computeIfAbsent(why, unused -> new ArrayList<>()).add(where);
     }
 
-    /** What makes no difference here. */
+    /** Records a setting that makes no difference in JumpMQ. */
     void ignored(String where) {
         ignored.add(where);
     }
 
     /**
-     * Refuses settings with mistakes.
+     * Fails if any setting is invalid.
      *
-     * @throws ConfigException with all of them, one a line
+     * @throws ConfigException with all errors, one per line
      */
     void requireNone() {
         if (!errors.isEmpty()) {
@@ -56,7 +56,7 @@ final class Problems {
         return List.copyOf(errors);
     }
 
-    /** A line for each reason, with all that it is the reason for. */
+    /** The warnings. Unsupported settings that have the same reason share one line. */
     List<String> warnings() {
         List<String> all = new ArrayList<>(warnings);
         missed.forEach((why, where) -> all.add(String.join(", ", where) + ": not supported: " + why));

@@ -11,23 +11,23 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** What becomes of RabbitMQ's keys that set nothing here: a table, {@code rabbitmq-keys.txt}. */
+/** Classifies RabbitMQ's keys that JumpMQ does not support, using the table {@code rabbitmq-keys.txt}. */
 final class RabbitMqKeys {
     private static final String TABLE = "rabbitmq-keys.txt";
 
     enum Kind {
-        /** It makes no difference here. */
+        /** The key makes no difference in JumpMQ. */
         IGNORED,
-        /** Whoever set it misses something. */
+        /** The key asks for behaviour that JumpMQ lacks. */
         MISSED,
-        /** RabbitMQ has no such key, either. */
+        /** RabbitMQ has no such key either. */
         UNKNOWN
     }
 
     /**
-     * What becomes of a key.
+     * The classification of a key.
      *
-     * @param why what is missed
+     * @param why describes the missing behaviour
      */
     record Verdict(Kind kind, String why) {}
 
@@ -51,7 +51,7 @@ final class RabbitMqKeys {
         }
     }
 
-    /** Read when it is needed: most files hold nothing but settings of ours. */
+    /** Loaded on first use, because most files contain only supported settings. */
     private static final class Table {
         static final List<Row> ROWS = read();
 

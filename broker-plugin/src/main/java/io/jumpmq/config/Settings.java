@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * What was set, and where nothing was, what holds then. Of several sources the later ones count: files,
- * advanced.config, environment, command line.
+ * The effective settings: the configured values and the defaults. Each of these sources overrides the earlier ones:
+ * files, advanced.config, environment, command line.
  */
 public final class Settings {
     /** Sorts 2 before 10. */
@@ -32,7 +32,7 @@ public final class Settings {
         this.problems = problems;
     }
 
-    /** Collects settings, source by source, and what is wrong with them. */
+    /** Collects the settings and their problems, one source at a time. */
     public static final class Builder {
         private final Map<String, String> environment;
         private final Map<Option<?>, Map<String, Object>> values = new HashMap<>();
@@ -40,20 +40,23 @@ public final class Settings {
         private final Problems problems = new Problems();
         private final CompanionFiles companions;
 
-        /** Without an environment. */
+        /** Creates a builder without environment variables. */
         public Builder() {
             this(Map.of());
         }
 
-        /** With the environment's variables, which files may name; {@link #environment} takes what they set themselves. */
+        /**
+         * Creates a builder whose files may refer to these variables. Call {@link #environment} to apply the variables
+         * as settings.
+         */
         public Builder(Map<String, String> environment) {
             this.environment = Map.copyOf(environment);
             this.companions = new CompanionFiles(new ErlangSettings(this, problems), problems);
         }
 
         /**
-         * Reads a file in rabbitmq.conf's syntax, lines {@code key = value} with {@code #} before comments, and those in {@code
-         * conf.d} beside it; or all of a directory.
+         * Reads a file in rabbitmq.conf's syntax and the files in {@code conf.d} beside it, or all files of a
+         * directory.
          */
         public Builder file(Path path) {
             ConfFile reader = new ConfFile(environment, problems);
@@ -64,7 +67,7 @@ public final class Settings {
             return this;
         }
 
-        /** Takes what the environment sets: our own variables, and RabbitMQ's. */
+        /** Applies JumpMQ's and RabbitMQ's environment variables. */
         public Builder environment() {
             companions.read(environment.getOrDefault(CompanionFiles.ADVANCED_VARIABLE, ""));
             new Environment(environment, this, problems).read();
@@ -74,7 +77,7 @@ public final class Settings {
         /**
          * Sets one value.
          *
-         * @param where for the error message
+         * @param where the value's source, for error messages
          */
         public Builder set(String where, String key, String text) {
             entries.put(key, new ConfFile.Entry(where, key, text));
@@ -94,7 +97,7 @@ public final class Settings {
             return this;
         }
 
-        /** Forgets what earlier sources gave to this key and to those below it. */
+        /** Removes the values that earlier sources gave to this key and to its subkeys. */
         void unset(String key) {
             Predicate<String> covered = other -> other.equals(key) || other.startsWith(key + ".");
             entries.keySet().removeIf(covered);
@@ -135,7 +138,7 @@ public final class Settings {
                     .orElse("");
         }
 
-        /** Levenshtein's. */
+        /** The Levenshtein distance. */
         private static int distance(String a, String b) {
             int[] row = new int[b.length() + 1];
             for (int j = 0; j <= b.length(); j++) {
@@ -154,9 +157,9 @@ public final class Settings {
         }
 
         /**
-         * All that was set.
+         * Builds the settings.
          *
-         * @throws ConfigException with everything that is wrong, each on a line that names file and line, or the variable
+         * @throws ConfigException with all errors, one per line, each with its file and line or its variable
          */
         public Settings build() {
             Settings settings = buildLeniently();
@@ -164,7 +167,10 @@ public final class Settings {
             return settings;
         }
 
-        /** All that was set correctly, to look for further problems in; {@link Settings#errors} has the rest. */
+        /**
+         * Builds the valid settings, so that they can be checked for further problems. {@link Settings#errors} lists
+         * the invalid ones.
+         */
         public Settings buildLeniently() {
             companions.read("");
             Settings settings = new Settings(values, problems);
@@ -184,34 +190,34 @@ public final class Settings {
         }
     }
 
-    /** What makes them unusable, each in a line. */
+    /** The errors that make these settings unusable, one per entry. */
     public List<String> errors() {
         return problems.errors();
     }
 
-    /** The same, as if this option had not been set. */
+    /** Returns a copy in which this option is not set. */
     public Settings without(Option<?> option) {
         Map<Option<?>, Map<String, Object>> others = new HashMap<>(values);
         others.remove(option);
         return new Settings(others, problems);
     }
 
-    /** What was asked for and does not hold, in sentences for the log. */
+    /** Warnings for the log about settings that do not take effect as written. */
     public List<String> warnings() {
         return problems.warnings();
     }
 
-    /** Keys of RabbitMQ's that were given and make no difference here, each with where. */
+    /** The RabbitMQ keys that were given and make no difference in JumpMQ, each with its location. */
     public List<String> ignored() {
         return problems.ignored();
     }
 
-    /** What {@code config check} explains, although nothing is wrong. */
+    /** Explanations for {@code config check} that do not indicate a problem. */
     public List<String> notes() {
         return problems.notes();
     }
 
-    /** What holds, by key; of passwords only that there is one. */
+    /** The effective values, by key. Passwords are masked. */
     public Map<String, String> described() {
         Map<String, String> all = new LinkedHashMap<>();
         Options.ALL.forEach(option -> describe(option, all));
@@ -233,7 +239,7 @@ public final class Settings {
         }
     }
 
-    /** The keys of all that somebody has set. */
+    /** The keys that were set explicitly. */
     public Set<String> chosen() {
         Set<String> keys = new HashSet<>();
         values.forEach((option, members) ->
@@ -241,19 +247,19 @@ public final class Settings {
         return keys;
     }
 
-    /** Whether somebody has set it, be it to what would hold anyway. */
+    /** Whether the option was set explicitly, even if to its default. */
     public boolean isSet(Option<?> option) {
         return values.containsKey(option);
     }
 
-    /** What was set, or holds when nothing was. */
+    /** The configured value, or else the default. */
     @SuppressWarnings("unchecked") // Each option's values were parsed by its own kind.
     public <T> Optional<T> find(Option<T> option) {
         Object value = values.getOrDefault(option, Map.of()).get("");
         return Optional.ofNullable(value == null ? option.initial() : (T) value);
     }
 
-    /** As {@link #find}, for options of which something always holds. */
+    /** As {@link #find}, for an option that always has a value. */
     public <T> T get(Option<T> option) {
         return find(option).orElseThrow(() -> new NoSuchElementException(option.key()));
     }
@@ -265,8 +271,8 @@ public final class Settings {
         return List.copyOf(sorted.values());
     }
 
-    /** What was set of a family, by the members' own names. */
-    @SuppressWarnings("unchecked") // As above.
+    /** The configured values of a family, by member name. */
+    @SuppressWarnings("unchecked") // Each option's values were parsed by its own kind.
     public <T> Map<String, T> members(Option<T> family) {
         return Collections.unmodifiableMap((Map<String, T>) (Map<String, ?>) values.getOrDefault(family, Map.of()));
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param items of a list or tuple; a map is a list of pairs
  */
 record Term(Shape shape, @Nullable String text, List<Term> items) {
-    /** A function or raw bytes. */
+    /** A term without a text: a function or raw bytes. */
     static final Term OPAQUE = new Term(Shape.SINGLE, null, List.of());
 
     enum Shape {
@@ -48,12 +48,12 @@ record Term(Shape shape, @Nullable String text, List<Term> items) {
         return isTuple() && items.size() == 2 && items.get(0).text != null;
     }
 
-    /** Of a property. */
+    /** Valid only for a {@linkplain #isProperty property}. */
     String name() {
         return String.valueOf(items.get(0).text);
     }
 
-    /** Of a property. */
+    /** Valid only for a {@linkplain #isProperty property}. */
     Term value() {
         return items.get(1);
     }

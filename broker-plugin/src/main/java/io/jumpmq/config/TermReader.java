@@ -37,7 +37,7 @@ final class TermReader {
         return position < text.length();
     }
 
-    /** The only term of a file, which ends with a full stop. */
+    /** Parses a file's only term, which ends with a full stop. */
     Term document() {
         Term term = next();
         expect(".");
@@ -91,7 +91,7 @@ final class TermReader {
         return Term.tuple(List.of(key, next()));
     }
 
-    /** Adjacent strings are one. */
+    /** Parses a string. Adjacent strings are concatenated. */
     private String string() {
         List<String> parts = new ArrayList<>();
         while (take(STRING)) {

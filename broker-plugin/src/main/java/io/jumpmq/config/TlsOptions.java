@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What TLS takes, for listeners of one kind.
+ * The TLS settings of one kind of listener.
  *
  * @param certificates the file with the server's chain
  * @param key the file with its private key
- * @param authorities the file with those whose clients' certificates are trusted
- * @param verify whether clients' certificates are checked
- * @param require whether there has to be one
+ * @param authorities the file with the CAs that client certificates are verified against
+ * @param verify whether client certificates are verified
+ * @param require whether clients must present a certificate
  */
 public record TlsOptions(
         Option<String> certificates,
@@ -21,7 +21,7 @@ public record TlsOptions(
         TlsTuning tuning) {
     private static final String VERIFY = "verify_peer";
 
-    /** Under RabbitMQ's names, which are the same behind any prefix. */
+    /** Declares the options under a prefix, with RabbitMQ's key names. */
     static TlsOptions under(String prefix) {
         return new TlsOptions(
                 file(prefix + ".certfile", "The server certificate chain, in PEM format."),
@@ -52,7 +52,7 @@ public record TlsOptions(
                 .toList();
     }
 
-    /** Those that name a file. */
+    /** The options that name a file. */
     public List<Option<String>> files() {
         return List.of(certificates, key, authorities);
     }

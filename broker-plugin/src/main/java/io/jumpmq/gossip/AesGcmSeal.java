@@ -10,11 +10,11 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A datagram is the version (1 byte), the cluster (4), the key's id (1), a nonce (12), the encrypted content and a tag (16)
- * over all of these.
+ * Seals datagrams with AES-GCM. A datagram consists of the version (1 byte), the cluster (4), the key's id (1), a nonce
+ * (12), the encrypted content and a tag (16) over all of these.
  *
- * <p>A nonce is a random prefix of 8 bytes and a counter. Wholly random nonces would be safe for 2³² datagrams under one
- * key, which a thousand members send in two weeks.
+ * <p>A nonce is a random prefix of 8 bytes and a counter. Wholly random nonces would be safe for only 2³² datagrams
+ * under one key, which a thousand members send in two weeks.
  */
 final class AesGcmSeal implements Seal {
     private static final byte VERSION = 1;

@@ -9,8 +9,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames that are sent a number of times, which follows the cluster's size. A frame replaces the one with its key, so the
- * backlog is bounded by the number of keys. Under the ceiling, the least transmitted go first.
+ * Frames that wait to be gossiped. Each is sent a number of times that depends on the cluster's size. A frame replaces
+ * an older one with the same key, so the backlog is bounded by the number of keys. When the bandwidth ceiling limits a
+ * round, the least transmitted frames go first.
  */
 final class Backlog<K> {
     private static final class Entry {
@@ -53,7 +54,10 @@ final class Backlog<K> {
         return dueMillis;
     }
 
-    /** Sends one round, and returns the number of frames sent. Without receivers it drops all: repair serves later ones. */
+    /**
+     * Sends one round, and returns the number of frames sent. If there is no receiver, it drops all frames; members
+     * that join later get them through repair.
+     */
     int transmit(Predicate<Member> eligible, long nowMillis) {
         List<Member> receivers = entries.isEmpty() ? List.of() : context.pickForPush(eligible);
         List<Entry> round = withinCeiling(nowMillis);

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** What all parts of one member's protocol share. */
+/** The state that all parts of one member's protocol share. */
 record Context(GossipSettings settings, RandomGenerator random, MemberTable table, Outbox outbox, Counters counters) {
 
     /** The time of a timer that is not set. */

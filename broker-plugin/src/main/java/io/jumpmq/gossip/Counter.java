@@ -1,6 +1,6 @@
 package io.jumpmq.gossip;
 
-/** What {@link Gossip#count} counts, since the start. */
+/** The events that {@link Gossip#count} has counted since the start. */
 public enum Counter {
     DATAGRAMS_SENT,
     BYTES_SENT,
@@ -11,29 +11,31 @@ public enum Counter {
     ITEMS_SENT,
     /** Items that arrived, duplicates included. */
     ITEMS_RECEIVED,
-    /** Items that arrived and were known already. */
+    /** Items that arrived but were already known. */
     DUPLICATES,
     /** Exceptions from handlers. The item still counts as delivered, so it delays no other. */
     HANDLER_FAILURES,
 
-    /** Probes of this member that got no answer. */
+    /** Suspicions that this member raised because a probe got no answer. */
     SUSPICIONS,
-    /** Suspicions of this member that it has refuted. */
+    /** Suspicions about this member that it has refuted. */
     REFUTATIONS,
-    /** Frames of a later version. */
+    /** Received frames of a type from a later version. */
     UNKNOWN_FRAMES,
-    /** Frames of this member that a receiver did not support. */
+    /** Sent frames that a receiver did not support. */
     UNSUPPORTED_FRAMES,
 
     DROPPED_OVERSIZED,
-    /** Too short to hold a sealed datagram. */
+    /** Datagrams that were too short to be sealed. */
     DROPPED_TRUNCATED,
-    /** Of another version, cluster or key. */
+    /** Datagrams with another version, cluster or key. */
     DROPPED_FOREIGN,
-    /** Failed authentication: forged, damaged or cut. */
+    /** Datagrams that failed authentication, because they were forged, damaged or truncated. */
     DROPPED_FORGED,
-    /** Received before, sent by an earlier generation, or meant for another member or generation. */
+    /**
+     * Datagrams that were received before, sent by an earlier generation, or meant for another member or generation.
+     */
     DROPPED_REPLAYED,
-    /** Authentic, but not in the format. */
+    /** Authentic datagrams with malformed content. */
     DROPPED_MALFORMED
 }

@@ -1,7 +1,7 @@
 package io.jumpmq.gossip;
 
 /** The values of all {@link Counter}s. */
-@SuppressWarnings("EnumOrdinal") // An index in memory only.
+@SuppressWarnings("EnumOrdinal") // The ordinal is only an index in memory.
 final class Counters {
     private final long[] values = new long[Counter.values().length];
 

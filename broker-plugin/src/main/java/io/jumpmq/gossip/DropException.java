@@ -1,6 +1,6 @@
 package io.jumpmq.gossip;
 
-/** Ends the processing of a datagram. It has no stack trace, since strangers can cause it at will. */
+/** Aborts the processing of a datagram. It has no stack trace, because any sender can cause it at will. */
 final class DropException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

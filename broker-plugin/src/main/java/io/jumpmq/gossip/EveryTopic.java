@@ -14,11 +14,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Broadcasts that all count. An item is named by its stream and its sequence, which the source numbers from 1 without gaps;
- * several members may publish the same item. Each member delivers a stream's items once and in order.
+ * A broadcast topic in which every item is delivered. An item is identified by its stream and its sequence number,
+ * which starts at 1 and has no gaps; several members may publish the same item. Each member delivers a stream's items
+ * once and in order.
  *
- * <p>A member pushes an item once, to four peers and in the order of arrival, which reaches nearly all members. The
- * others pull it. No item is sent again unasked, so none can circulate.
+ * <p>A member pushes each item once, to four peers and in the order of arrival, which reaches nearly all members. The
+ * others pull it. An item is sent again only on request, so none can circulate for ever.
  */
 public final class EveryTopic extends Topic {
     public static final int MAX_STREAMS = 10_000;
@@ -31,12 +32,13 @@ public final class EveryTopic extends Topic {
 
     /** Receives the items of all members, this one included. It may call this topic. */
     public interface Handler {
-        /** The next item of a stream. */
+        /** Delivers the next item of a stream. */
         void onItem(long stream, long sequence, byte[] payload);
 
         /**
-         * A peer that has reached {@code head} no longer keeps the next item. The stream waits, and this is repeated, until
-         * another peer has the item or the caller fetches the state elsewhere and calls {@link #skipTo}.
+         * Reports that a peer that has reached {@code head} no longer keeps the stream's next item. The stream waits,
+         * and this call is repeated, until another peer has the item or the caller fetches the state elsewhere and
+         * calls {@link #skipTo}.
          */
         default void onGap(long stream, long head) {}
     }
@@ -58,7 +60,7 @@ public final class EveryTopic extends Topic {
         }
     }
 
-    /** One stream. */
+    /** The state of one stream. */
     private static final class Source {
         final long id;
         final TreeMap<Long, Item> items = new TreeMap<>();
@@ -68,10 +70,13 @@ public final class EveryTopic extends Topic {
 
         boolean isDelivering;
 
-        /** The head of the peer that was last found ahead. */
+        /** The head of the last peer that was found to be ahead. */
         long peerHead;
 
-        /** No further pull before then. To wait a whole round trip would save few copies, and be slow under heavy loss. */
+        /**
+         * No further pull is sent before this time. Waiting for a whole round trip would avoid few duplicates, and
+         * would be slow under heavy loss.
+         */
         long pullingUntilMillis;
 
         Source(long id) {
@@ -99,10 +104,10 @@ public final class EveryTopic extends Topic {
     }
 
     /**
-     * Broadcasts an item, unless it is known already.
+     * Broadcasts an item, unless it is already known.
      *
      * @param payload at most {@value Gossip#MAX_PAYLOAD_BYTES} bytes; not copied
-     * @return false if the item was not taken: the backlog is full, or the topic has {@value #MAX_STREAMS} other streams
+     * @return false if the item was refused: the backlog is full, or the topic has {@value #MAX_STREAMS} other streams
      */
     public boolean publish(long stream, long sequence, byte[] payload, long nowMillis) {
         requirePayload(payload);
@@ -115,7 +120,10 @@ public final class EveryTopic extends Topic {
         return true;
     }
 
-    /** Treats a stream's items up to this sequence as delivered, because the caller has their effect from elsewhere. */
+    /**
+     * Treats a stream's items up to this sequence as delivered, because the caller has obtained the resulting state
+     * elsewhere.
+     */
     public void skipTo(long stream, long sequence, long nowMillis) {
         requireSequence(sequence);
         Source source = source(stream);
@@ -145,7 +153,10 @@ public final class EveryTopic extends Topic {
         return unpushedBytes > RETAINED_BYTES / 2;
     }
 
-    /** Returns whether the item is new. One that was pulled first is still pushed when its push arrives, or the wave would end here. */
+    /**
+     * Stores an item, and returns whether it is new. An item that was already pulled is still forwarded when its push
+     * arrives, or the broadcast would stop spreading here.
+     */
     private boolean accept(Source source, long sequence, byte[] payload, boolean passOn, long nowMillis) {
         Item item = source.items.get(sequence);
         boolean isNew = item == null && sequence > source.head;
@@ -164,7 +175,7 @@ public final class EveryTopic extends Topic {
         return isNew;
     }
 
-    /** An item that is dropped before its delivery is pulled again. */
+    /** Keeps an item for pulls, within the size limit. An item that is evicted before its delivery is pulled again. */
     private void retain(Item item) {
         item.source.items.put(item.sequence, item);
         retained.add(item);

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Probes members and times suspicions.
  *
- * <p>Each period it probes a random member, as SWIM does, and its successor in the order of ids, which bounds the time to
- * the first probe of a crashed member. Without an answer it asks relays, and repeats the direct ping meanwhile: that costs
- * nothing while all is well, and keeps heavy loss from causing a storm of suspicions.
+ * <p>In each period it probes two members: a random one, as SWIM does, and its own successor in the order of ids, which
+ * bounds the time to the first probe of a crashed member. Without an answer it asks relays, and repeats the direct ping
+ * meanwhile. The repeats cost nothing on a healthy network, and keep heavy loss from causing a storm of suspicions.
  */
 final class FailureDetector {
     /** Pings are repeated, and suspicions checked, this often in a period. */
@@ -17,7 +17,7 @@ final class FailureDetector {
 
     private static final int SLACK_MILLIS = 100;
 
-    /** A ping carries these bits of the time. */
+    /** The low bits of the time, which a ping carries as its timestamp. */
     private static final int STAMP_MASK = (1 << 21) - 1;
 
     private static final class Probe {
@@ -52,7 +52,10 @@ final class FailureDetector {
         this.periodMillis = context.settings().probeMillis();
     }
 
-    /** Starts probing unless it runs; at a random phase, so that members that start together do not probe together. */
+    /**
+     * Starts probing, unless it has started. The phase is random, so that members that start together do not probe
+     * together.
+     */
     void start(long nowMillis) {
         if (roundMillis == Context.NEVER) {
             roundMillis = nowMillis + context.random().nextLong(periodMillis);
@@ -69,7 +72,7 @@ final class FailureDetector {
 
     void tick(long nowMillis) {
         long stallMillis = nowMillis - Math.max(dueMillis(), checkMillis);
-        if (stallMillis > periodMillis / 2) { // The answers may be waiting in the socket.
+        if (stallMillis > periodMillis / 2) { // This process stalled, so answers may be waiting in the socket.
             probes.clear();
             membership.extendSuspicions(stallMillis);
         }
@@ -90,7 +93,7 @@ final class FailureDetector {
         }
     }
 
-    /** A suspicion has begun. */
+    /** Notes that a suspicion has begun. */
     void suspected(long nowMillis) {
         checkMillis = Math.max(checkMillis, nowMillis);
     }
@@ -117,7 +120,8 @@ final class FailureDetector {
     private void probe(@Nullable Member target, long relayMillis, long nowMillis) {
         if (target != null) {
             long retryMillis = nowMillis + roundTrips.timeout(target);
-            // Never much shorter than the period: on a fast network, a short pause would cause a suspicion.
+            // The deadline is never much shorter than the period, or a short pause on a fast network would cause a
+            // suspicion.
             long deadlineMillis = Math.max(
                     retryMillis + relayMillis, nowMillis + context.settings().probeMillis());
             probes.add(new Probe(target, retryMillis, deadlineMillis));
@@ -148,7 +152,7 @@ final class FailureDetector {
         }
     }
 
-    /** A suspect that runs answers with a higher incarnation. */
+    /** Challenges a suspect. If it is running, it answers with a higher incarnation. */
     static void challenge(Context context, Member suspect, long nowMillis) {
         context.send(suspect, suspect.stateFrame());
         ping(context, suspect, nowMillis);

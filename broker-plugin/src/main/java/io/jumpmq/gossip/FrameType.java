@@ -3,22 +3,22 @@ package io.jumpmq.gossip;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A frame is its type and its length as varints, then its body. The ordinal is the type's number, so new types go last. A
- * receiver ignores an unknown type if it is odd, and answers {@link #UNSUPPORTED} if it is even. It also ignores bytes at
- * the end of a body, so later versions can add fields.
+ * The types of frames. A frame consists of its type and its length as varints, then its body. The ordinal is the type's
+ * number, so new types go last. A receiver ignores an unknown type if it is odd, and answers {@link #UNSUPPORTED} if it
+ * is even. It also ignores extra bytes at the end of a body, so later versions can add fields.
  */
 enum FrameType {
     /** A timestamp to echo. */
     PING,
     /** The echoed timestamp. */
     ACK,
-    /** To a relay: the member to probe. */
+    /** Asks a relay to probe a member. The body names that member. */
     PING_REQ,
-    /** From a relay to that member: who has asked. */
+    /** The relay's probe. The body names the member that asked for it. */
     RELAY,
-    /** Back to the relay: who has asked. */
+    /** The probed member's answer to the relay. The body names the member that asked. */
     RELAY_ACK,
-    /** From the relay: the member that has answered. */
+    /** The relay's answer to the member that asked. The body names the probed member. */
     INDIRECT_ACK,
 
     /** The sender's record; the receiver answers with its own. */
@@ -27,31 +27,31 @@ enum FrameType {
     MEMBER,
     /** A member's id, generation, incarnation and state, to be passed on. */
     STATE,
-    /** A member's record from repair. */
+    /** A member's record that is sent by repair, and is not passed on. */
     REPAIRED_MEMBER,
 
     /** The type that the receiver does not know. */
     UNSUPPORTED,
 
-    // The others begin with the number of a topic.
+    // The bodies of the following types begin with the number of a topic.
 
     /** The checksum of the whole topic. */
     DIGEST,
     /** The checksum of each bucket; the receiver sends the entries of those that differ. */
     COMPARE,
-    /** Origin, generation, key, version and payload. */
+    /** An item of a {@link LatestTopic}: origin, generation, key, version and payload. */
     LATEST,
-    /** The same from repair. */
+    /** As {@link #LATEST}, but sent by repair. */
     REPAIRED_LATEST,
-    /** Stream, sequence and payload. */
+    /** An item of an {@link EveryTopic}: stream, sequence and payload. */
     ITEM,
-    /** The same on request. */
+    /** As {@link #ITEM}, but sent in answer to a pull. */
     PULLED_ITEM,
     /** A stream and its highest contiguous sequence. */
     HEAD,
-    /** A stream, the first missing sequence and how many follow. */
+    /** Requests missing items: a stream, the first missing sequence and how many follow. */
     PULL,
-    /** A stream and its head: the sender no longer has what was pulled. */
+    /** Says that the sender no longer has the pulled items: a stream and its head. */
     GONE;
 
     private static final FrameType[] ALL = values();

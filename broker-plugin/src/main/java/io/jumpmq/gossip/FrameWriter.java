@@ -20,7 +20,7 @@ final class FrameWriter {
         }
     }
 
-    /** Writes a number, and returns the position behind it. */
+    /** Writes a number, and returns the position after it. */
     static int putNumber(byte[] out, int position, long value) {
         int at = position;
         long rest = value;
@@ -31,7 +31,7 @@ final class FrameWriter {
         return at + 1;
     }
 
-    /** Writes the low {@code bytes} bytes of a value, and returns the position behind them. */
+    /** Writes the low {@code bytes} bytes of a value, and returns the position after them. */
     static int putFixed(byte[] out, int position, long value, int bytes) {
         for (int i = 0; i < bytes; i++) {
             out[position + i] = (byte) (value >>> (Byte.SIZE * i));

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * handlers come out. Times are non-negative milliseconds that never go back. Not thread-safe.
  */
 public final class Gossip {
-    /** Fits the smallest MTU of IPv6, also in a tunnel. */
+    /** Fits the smallest MTU of IPv6, even in a tunnel. */
     public static final int MAX_DATAGRAM_BYTES = 1_200;
 
     public static final int MAX_PAYLOAD_BYTES = 1_024;
@@ -38,7 +38,7 @@ public final class Gossip {
     private final Reconnector reconnector;
 
     /**
-     * A member that knows no other yet.
+     * Creates a member that knows no other member yet.
      *
      * @param self see {@link Member#starting}
      * @param random chooses peers; it need not be secure
@@ -57,16 +57,16 @@ public final class Gossip {
     }
 
     /**
-     * Adds a topic in which the newest item replaces the older.
+     * Adds a topic in which a newer item replaces the older one.
      *
-     * @param number the same on all members that take part
-     * @param eligible the filter for each destination: no item is sent to a member that fails it
+     * @param number the topic's number, which must be the same on all participating members
+     * @param eligible selects the members that may receive the topic's items
      */
     public LatestTopic latest(int number, Predicate<Member> eligible, LatestTopic.Handler handler) {
         return add(new LatestTopic(context, number, eligible, handler));
     }
 
-    /** Adds a topic in which every item counts; the parameters are those of {@link #latest}. */
+    /** Adds a topic in which every item is delivered. The parameters are those of {@link #latest}. */
     public EveryTopic every(int number, Predicate<Member> eligible, EveryTopic.Handler handler) {
         return add(new EveryTopic(context, number, eligible, handler));
     }
@@ -89,13 +89,18 @@ public final class Gossip {
         return null;
     }
 
-    /** Announces this member to seeds, now and whenever one of them is not up. They replace the earlier seeds. */
+    /**
+     * Announces this member to the seeds, now and whenever one of them is not up. These seeds replace any earlier ones.
+     */
     public void join(Collection<Address> seeds, long nowMillis) {
         reconnector.join(seeds, nowMillis);
         outbox.flush();
     }
 
-    /** Merges another member's {@link #members}, which the caller has fetched: faster than repair in a large cluster. */
+    /**
+     * Merges another member's {@link #members}, which the caller has fetched. In a large cluster this is faster than
+     * repair.
+     */
     public void learn(Collection<Member> members, long nowMillis) {
         for (Member member : members) {
             membership.merge(member, false, nowMillis);
@@ -139,7 +144,7 @@ public final class Gossip {
         return isRunning() ? due : Context.NEVER;
     }
 
-    /** Does what is due. An early call is harmless. */
+    /** Runs the timers that are due. An early call is harmless. */
     public void tick(long nowMillis) {
         if (!isRunning()) {
             return;
@@ -148,7 +153,7 @@ public final class Gossip {
         if (nowMillis >= repair.dueMillis()) {
             repair.tick(nowMillis);
         }
-        // Each topic goes first equally often, so none starves under the ceiling.
+        // Each topic goes first equally often, so the bandwidth ceiling starves none of them.
         int first = context.random().nextInt(topics.size());
         for (int i = 0; i < topics.size(); i++) {
             Topic topic = topics.get((first + i) % topics.size());
@@ -190,7 +195,7 @@ public final class Gossip {
         Member known = table.get(id);
         Member self = table.self();
         if (known != null && known.generation() > generation) {
-            if (receiver == Peer.ANY) { // A join after the sender's clock was set back: it needs a later generation.
+            if (receiver == Peer.ANY) { // The sender's clock was set back, so tell it to use a later generation.
                 outbox.send(peer, known.frame(FrameType.REPAIRED_MEMBER));
             }
             throw new DropException(Counter.DROPPED_REPLAYED);
@@ -285,7 +290,10 @@ public final class Gossip {
         return table.self();
     }
 
-    /** All members in the order of their ids, with this one and with those that went down or left in the last ten minutes. */
+    /**
+     * All members in the order of their ids, including this one and those that went down or left in the last ten
+     * minutes.
+     */
     public List<Member> members() {
         return List.copyOf(table.all());
     }

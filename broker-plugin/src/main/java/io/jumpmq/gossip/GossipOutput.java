@@ -1,6 +1,6 @@
 package io.jumpmq.gossip;
 
-/** All that the core asks of the world. Neither method may call back into {@link Gossip}, except to read. */
+/** The protocol's only output. Neither method may call back into {@link Gossip}, except to read. */
 public interface GossipOutput {
     /** Sends a datagram of at most {@value Gossip#MAX_DATAGRAM_BYTES} bytes. It may be lost, duplicated or reordered. */
     void send(Address to, byte[] datagram);

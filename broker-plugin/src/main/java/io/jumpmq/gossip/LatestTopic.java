@@ -9,15 +9,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Broadcasts of which only the newest counts, such as a member's load. Each member has its own keys, and a newer item
- * replaces the older one everywhere, also in the backlogs. A member's items last while it is up.
+ * A broadcast topic in which only the newest item matters, such as a member's load. Each member has its own keys, and a
+ * newer item replaces the older one everywhere, also in the backlogs. A member's items are kept while it is up.
  */
 public final class LatestTopic extends Topic {
     public static final int MAX_KEY = 255;
 
     /** Receives the items of other members. */
     public interface Handler {
-        /** An item that is newer than the last one with this origin and key. It comes again if its origin was down meanwhile. */
+        /**
+         * Delivers an item that is newer than the last one with this origin and key. It is delivered again if its
+         * origin was down meanwhile.
+         */
         void onItem(Member origin, int key, byte[] payload);
     }
 
@@ -104,7 +107,7 @@ public final class LatestTopic extends Topic {
                 .filter(one -> one.key.origin == member.id())
                 .toList()) {
             if (member.id() == context.table().self().id()) {
-                publish(item.key.key, item.payload, nowMillis); // Under the new generation.
+                publish(item.key.key, item.payload, nowMillis); // Republish under the new generation.
             } else {
                 items.remove(item.key);
                 backlog.remove(item.key);

@@ -1,14 +1,14 @@
 package io.jumpmq.gossip;
 
 /**
- * What is known about one member. Of two records of a member, the later generation wins, then the higher incarnation, then
- * the later {@link State}.
+ * The known state of one member. When two records of a member conflict, the later generation wins, then the higher
+ * incarnation, then the later {@link State}.
  *
  * @param id the same after a restart, and unique in the cluster
  * @param generation grows with each start of the member: a boot counter, or the time of the start
  * @param incarnation raised by the member itself to refute a suspicion
  * @param region members of one region are close to each other; at most {@value #MAX_REGION_BYTES} bytes
- * @param metadata the caller's, constant within a generation; at most {@value #MAX_METADATA_BYTES} bytes
+ * @param metadata defined by the caller, and constant within a generation; at most {@value #MAX_METADATA_BYTES} bytes
  */
 @SuppressWarnings("EnumOrdinal") // See State.
 public record Member(
@@ -16,13 +16,13 @@ public record Member(
     public static final int MAX_REGION_BYTES = 64;
     public static final int MAX_METADATA_BYTES = 512;
 
-    /** The order is that of precedence, and the ordinal goes over the wire. */
+    /** A later state takes precedence over an earlier one. The ordinal is sent over the network. */
     public enum State {
         ALIVE,
-        /** It has missed a probe, and is down unless it refutes that in time. */
+        /** The member has missed a probe, and is declared down unless it refutes that in time. */
         SUSPECT,
         DOWN,
-        /** It has announced that it stops. */
+        /** The member has announced its shutdown. */
         LEFT
     }
 
@@ -65,7 +65,7 @@ public record Member(
         return order == 0 ? state.compareTo(other.state) > 0 : order > 0;
     }
 
-    /** The whole record. */
+    /** Encodes the whole record as a frame. */
     byte[] frame(FrameType type) {
         return version(type)
                 .text(address.host())
@@ -75,7 +75,7 @@ public record Member(
                 .frame();
     }
 
-    /** Enough for a receiver that knows this generation. */
+    /** Encodes only the state, which is enough for a receiver that knows this generation. */
     byte[] stateFrame() {
         return version(FrameType.STATE).frame();
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** All members, this one included, in the order of their ids. An entry costs one reference, and records can be shared. */
 final class MemberTable {
-    /** Random draws for each wanted member, before the table is scanned instead. */
+    /** The number of random draws for each wanted member, after which the table is scanned instead. */
     private static final int DRAWS = 4;
 
     private final RandomGenerator random;
@@ -20,7 +20,7 @@ final class MemberTable {
     private Member self;
     private int up;
 
-    /** The positions of the members of this region; null after a change that moves them. */
+    /** The table positions of the members in this member's region; null after a change that moves them. */
     private int @Nullable [] near;
 
     MemberTable(Member self, RandomGenerator random) {
@@ -37,12 +37,12 @@ final class MemberTable {
         return members;
     }
 
-    /** How many are alive or suspect. */
+    /** The number of members that are alive or suspect. */
     int up() {
         return up;
     }
 
-    /** Of those that are up. */
+    /** The checksums of the members that are up. */
     Checksums checksums() {
         return checksums;
     }
@@ -119,8 +119,9 @@ final class MemberTable {
     }
 
     /**
-     * The receivers of a push: the next member of this region, a random one of this region, and others from anywhere. Purely
-     * random pushes would miss 2 % of the members; with the first, every member is some other's receiver.
+     * Picks the receivers of a push: the next member of this region, a random one of this region, and others from
+     * anywhere. Purely random pushes would miss 2 % of the members; the first choice makes every member some other
+     * member's receiver.
      */
     List<Member> pickForPush(int count, Predicate<Member> eligible) {
         List<Member> picked = new ArrayList<>(count);

@@ -42,7 +42,7 @@ final class Membership extends Topic {
     /** Since when each member is down or has left, the oldest first. */
     private final Map<Long, Long> absent = new LinkedHashMap<>();
 
-    /** A member that is up here and down at a peer, or the other way round. */
+    /** A member that is up in this member's view and down in a peer's, or the other way round. */
     private @Nullable Member disputed;
 
     Membership(Context context, Listener listener) {
@@ -93,7 +93,7 @@ final class Membership extends Topic {
         context.counters().count(Counter.REFUTATIONS);
         Member renewed = heard.generation() == self.generation()
                 ? self.with(heard.incarnation() + 1, State.ALIVE)
-                // The clock that generations come from was set back.
+                // The clock from which generations are derived was set back.
                 : Member.starting(self.id(), heard.generation() + 1, self.address(), self.region(), self.metadata());
         table.put(renewed);
         passOn(self, renewed, nowMillis);
@@ -102,7 +102,7 @@ final class Membership extends Topic {
         }
     }
 
-    /** A datagram has come from a member, which proves that it runs. Returns its record. */
+    /** Notes a datagram from a member, which proves that the member is running. Returns its record. */
     Member heardFrom(Member known, long incarnation, long nowMillis) {
         boolean isNewer = incarnation > known.incarnation();
         if (known.state() == State.LEFT || (!isNewer && known.state() != State.DOWN)) {
@@ -113,7 +113,7 @@ final class Membership extends Topic {
         return alive;
     }
 
-    /** A probe of this record has failed. */
+    /** Marks a member as suspect after a failed probe, unless its record has changed since. */
     void suspect(Member probed, long nowMillis) {
         Member known = table.get(probed.id());
         if (known != null && known.state() == State.ALIVE && known.compareVersion(probed) == 0) {
@@ -137,7 +137,10 @@ final class Membership extends Topic {
         listener.changed(before, after, nowMillis);
     }
 
-    /** The short form serves only if the whole record of this generation has been passed on. */
+    /**
+     * Queues a change for gossip. The short state frame is used only if the whole record of this generation has been
+     * passed on.
+     */
     private void passOn(@Nullable Member before, Member after, long nowMillis) {
         byte[] waiting = backlog.get(after.id());
         boolean isKnown = before != null
@@ -146,14 +149,14 @@ final class Membership extends Topic {
         backlog.put(after.id(), isKnown ? after.stateFrame() : after.frame(FrameType.MEMBER), nowMillis);
     }
 
-    /** Adds a member that a peer has as down, for the caller's listings. */
+    /** Adds a member that a peer regards as down, so that the caller can list it. */
     void addDown(Member down, long nowMillis) {
         if (table.get(down.id()) == null && table.all().size() < Gossip.MAX_MEMBERS) {
             change(null, down, false, nowMillis);
         }
     }
 
-    /** Tells some members directly, since this one will not run another round. */
+    /** Announces the departure directly to some members, because this member will not run another round. */
     void leave() {
         table.put(table.self().with(State.LEFT));
         byte[] frame = table.self().frame(FrameType.MEMBER);
@@ -162,7 +165,7 @@ final class Membership extends Topic {
         }
     }
 
-    /** Returns the disputed member once. */
+    /** Returns and clears the disputed member. */
     @Nullable Member takeDisputed() {
         Member member = disputed;
         disputed = null;
@@ -202,7 +205,7 @@ final class Membership extends Topic {
         change(suspect, suspect.with(State.DOWN), false, nowMillis);
     }
 
-    /** This process has stalled, and could not hear refutations meanwhile. */
+    /** Extends all suspicions after this process has stalled, because it could not receive refutations meanwhile. */
     void extendSuspicions(long stallMillis) {
         suspects.replaceAll((id, since) -> since + stallMillis);
     }

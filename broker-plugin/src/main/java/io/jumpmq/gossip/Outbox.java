@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 final class Outbox {
     private static final int CONTENT_BYTES = Gossip.MAX_DATAGRAM_BYTES - Seal.OVERHEAD_BYTES;
 
-    /** The bucket holds this share of a second, so a burst does not overflow the receivers' socket buffers. */
+    /**
+     * The token bucket holds one in this many parts of a second's allowance, so a burst does not overflow the
+     * receivers' socket buffers.
+     */
     private static final int BURSTS_PER_SECOND = 4;
 
     private final Supplier<Member> self;
@@ -25,7 +28,7 @@ final class Outbox {
     private int length;
     private long serial;
 
-    /** In thousandths of a byte; negative after a datagram that was larger than the rest. */
+    /** In thousandths of a byte; negative after a datagram that exceeded the remaining tokens. */
     private long tokens;
 
     private long refilledMillis;
@@ -43,7 +46,7 @@ final class Outbox {
         return 1_000L * bytesPerSecond / BURSTS_PER_SECOND;
     }
 
-    /** How many bytes the ceiling allows now. All but probes and joins ask before they send. */
+    /** How many bytes the ceiling allows now. All senders except probes and joins check this first. */
     long allowance(long nowMillis) {
         long elapsed = Math.min(Math.max(nowMillis - refilledMillis, 0), 60_000);
         refilledMillis = nowMillis;

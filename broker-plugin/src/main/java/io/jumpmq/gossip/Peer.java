@@ -1,9 +1,9 @@
 package io.jumpmq.gossip;
 
 /**
- * The other end of a datagram.
+ * The sender or receiver of a datagram.
  *
- * @param tag names a member and its generation, so that no other accepts a replay of the datagram
+ * @param tag identifies a member and its generation, so that no other member accepts a replay of the datagram
  */
 record Peer(Address address, int tag) {
     /** The tag for an unknown member. */

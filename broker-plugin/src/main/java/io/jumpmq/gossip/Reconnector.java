@@ -4,9 +4,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Joins a cluster and heals partitions. It announces this member to seeds that are not in the table and to members that are
- * down, with a probability that keeps the whole cluster at about two announcements a period for each of them. When a down
- * member answers, it pings all the others and the suspects, which are probably back too.
+ * Joins a cluster and heals partitions. It announces this member to seeds that are not in the table and to members that
+ * are down. The announcements are random, so that each such target gets about two per period from the whole cluster.
+ * When a down member answers, this class pings all other down and suspect members, which are probably back too.
  */
 final class Reconnector {
     /** The down members are pinged in this many rounds after one has returned. */
@@ -82,7 +82,7 @@ final class Reconnector {
         }
     }
 
-    /** Also tells the member that it is down here, so that it raises its incarnation. */
+    /** The announcement also tells the member that it is regarded as down, so that it raises its incarnation. */
     static void announce(Context context, Member down) {
         context.outbox().send(new Peer(down.address(), Peer.ANY), down.stateFrame());
         announce(context, down.address());

@@ -4,14 +4,17 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Finds and pulls what pushes have missed, in the same way for all topics.
+ * Finds and pulls the entries that pushes have missed, in the same way for all topics.
  *
- * <p>At rest, one probe a period carries each topic's checksum. While a topic is active, after a change or a difference,
- * this member sends its bucket checksums to two peers in each interval, one from its region and one from anywhere. A
- * peer answers with the entries of the buckets that differ.
+ * <p>When nothing changes, one probe per period carries each topic's checksum. While a topic is active, after a change
+ * or a difference, this member sends its bucket checksums to two peers in each interval, one from its region and one
+ * from anywhere. A peer answers with the entries of the buckets that differ.
  */
 final class Repair {
-    /** The limit of one answer. It starts at a random entry, so that repeated answers cover a large difference. */
+    /**
+     * The size limit of one answer. An answer starts at a random entry, so that repeated answers cover a large
+     * difference.
+     */
     private static final int MAX_ANSWER_BYTES = 8 * Gossip.MAX_DATAGRAM_BYTES;
 
     private final Context context;
@@ -63,7 +66,7 @@ final class Repair {
         }
     }
 
-    /** The sender may be the only member that has the difference, so it is asked at once. */
+    /** The sender may be the only member with the differing entries, so it is asked at once. */
     void onDigest(Topic topic, FrameReader in, Member sender, long nowMillis) {
         if (in.int32() != topic.checksums().total()) {
             topic.activate(nowMillis);

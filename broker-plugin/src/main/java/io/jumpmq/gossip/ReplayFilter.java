@@ -3,9 +3,9 @@ package io.jumpmq.gossip;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Recognises datagrams that have arrived before, by the newest serial numbers of each sender's newest generation. */
+/** Detects replayed datagrams by remembering the newest serial numbers of each sender's newest generation. */
 final class ReplayFilter {
-    /** A datagram that this many later ones of its sender have overtaken is dropped too. */
+    /** A datagram is also dropped if this many later ones from the same sender have overtaken it. */
     private static final int WINDOW = 16;
 
     private static final class Window {
@@ -17,7 +17,10 @@ final class ReplayFilter {
         }
     }
 
-    /** In the order of their last use. It outlasts the member table, so a forgotten member's datagrams stay void. */
+    /**
+     * By sender, in the order of last use. Entries outlast the member table, so a forgotten member's datagrams cannot
+     * be replayed.
+     */
     private final Map<Long, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Records a datagram, and returns whether it is new. */

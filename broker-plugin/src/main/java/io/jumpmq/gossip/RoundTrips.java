@@ -4,11 +4,14 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Measured round-trip times, by region: a member of a large cluster probes each of the others too rarely to know it. */
+/**
+ * Measured round-trip times, by region. In a large cluster, each member is probed too rarely for an estimate of its
+ * own.
+ */
 final class RoundTrips {
     private static final int SAMPLES = 64;
 
-    /** A longer round trip is a stalled process, and must not slow down failure detection further. */
+    /** A longer round trip indicates a stalled process, and must not slow down failure detection further. */
     private static final int MAX_MILLIS = 1_000;
 
     private static final int SLACK_MILLIS = 50;

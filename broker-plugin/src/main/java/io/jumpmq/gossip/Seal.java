@@ -4,23 +4,25 @@ import java.util.random.RandomGenerator;
 
 /** Encrypts and authenticates datagrams. An instance belongs to one {@link Gossip}. */
 public interface Seal {
-    /** The most that sealing may add. */
+    /** The most bytes that sealing may add. */
     int OVERHEAD_BYTES = 34;
 
     /**
-     * AES-256-GCM.
+     * Creates a seal that uses AES-256-GCM.
      *
      * @param key 32 bytes, the same on all members
-     * @param cluster tells clusters apart that share a key
-     * @param random for nonces; must be a secure generator
+     * @param cluster distinguishes clusters that share a key
+     * @param random generates nonces; must be a secure generator
      */
     static Seal aesGcm(byte[] key, int cluster, RandomGenerator random) {
         return new AesGcmSeal(key, cluster, random);
     }
 
-    /** The datagram for the first {@code length} bytes. */
+    /** Seals the first {@code length} bytes into a datagram. */
     byte[] seal(byte[] plain, int length);
 
-    /** The content of a datagram. One that is not authentic causes an exception, which {@link Gossip} counts. */
+    /**
+     * Returns the content of a datagram. If it is not authentic, this throws an exception, which {@link Gossip} counts.
+     */
     byte[] open(byte[] datagram);
 }

@@ -13,7 +13,7 @@ abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
     final Context context;
     final int number;
 
-    /** Only members that pass receive this topic's entries and checksums. */
+    /** Selects the members that receive this topic's entries and checksums. */
     final Predicate<Member> eligible;
 
     private long activeUntilMillis;
@@ -32,7 +32,7 @@ abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
     /** Handles a frame of this topic, other than those of repair. */
     abstract void receive(FrameType type, FrameReader in, @Nullable Member sender, long nowMillis);
 
-    /** Sends what waits. */
+    /** Sends the waiting entries. */
     abstract void push(long nowMillis);
 
     abstract long pushDueMillis();
@@ -40,10 +40,10 @@ abstract sealed class Topic permits Membership, LatestTopic, EveryTopic {
     /** How many entries wait to be pushed. */
     abstract int backlog();
 
-    /** Adds frames to a comparison that can save a round trip. */
+    /** Lets a topic add frames to a checksum comparison, to save a round trip. */
     void comparing(Member peer, long nowMillis) {}
 
-    /** A member is no longer up, or has restarted. */
+    /** Called when a member is no longer up, or has restarted. */
     void ended(Member member, long nowMillis) {}
 
     final FrameWriter frame(FrameType type) {

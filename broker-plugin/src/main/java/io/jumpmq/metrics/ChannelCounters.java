@@ -4,11 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one channel has done, and, through it, what all channels of its loop have: each count goes to both. Numbers only
- * grow.
+ * The counters of one channel, or the totals of all channels on a loop. A channel adds each count to its loop's totals
+ * too. The values only grow.
  */
 public final class ChannelCounters {
-    /** Upper bounds of the classes of message sizes, in bytes; the last class is open. */
+    /** The upper bounds of the message size histogram, in bytes. The last bucket has no bound. */
     public static final List<Long> SIZE_BOUNDS =
             List.of(100L, 1_000L, 10_000L, 100_000L, 1_000_000L, 10_000_000L, 50_000_000L, 100_000_000L);
 
@@ -34,22 +34,22 @@ public final class ChannelCounters {
         this.sizes = new long[sizeClasses];
     }
 
-    /** Those of a loop. */
+    /** Creates the totals of a loop. */
     public static ChannelCounters ofLoop() {
         return new ChannelCounters(null, BOUNDS.length + 1);
     }
 
-    /** Those of a channel on the loop that {@code loop} counts for. */
+    /** Creates the counters of a channel, which also count in its loop's totals. */
     public static ChannelCounters ofChannel(ChannelCounters loop) {
         return new ChannelCounters(loop, 0);
     }
 
-    /** A channel's loop's; a loop's own. */
+    /** The loop's totals: for a loop, this object itself. */
     private ChannelCounters total() {
         return loop == null ? this : loop;
     }
 
-    /** A message came in. */
+    /** Counts a published message. */
     public void published(boolean toConfirm, int bodyBytes) {
         published++;
         ChannelCounters total = total();
@@ -66,13 +66,13 @@ public final class ChannelCounters {
         total.bytes += bodyBytes;
     }
 
-    /** A message has found a queue. */
+    /** Counts a message that was routed to at least one queue. */
     public void routed() {
         routed++;
         total().routed++;
     }
 
-    /** A message has found none: it was returned to its publisher, or dropped. */
+    /** Counts an unroutable message, which was returned to its publisher or dropped. */
     public void unroutable(boolean wasReturned) {
         ChannelCounters total = total();
         if (wasReturned) {
@@ -84,31 +84,31 @@ public final class ChannelCounters {
         }
     }
 
-    /** Publishers were told that so many messages are safe. */
+    /** Counts confirmed messages. */
     public void confirmed(long count) {
         confirmed += count;
         total().confirmed += count;
     }
 
-    /** A message went to a consumer. */
+    /** Counts a delivery to a consumer. */
     public void delivered(boolean isQuorum, boolean noAck, boolean again) {
         of(isQuorum).delivered(noAck, again);
         total().of(isQuorum).delivered(noAck, again);
     }
 
-    /** A message was fetched. */
+    /** Counts a basic.get that returned a message. */
     public void got(boolean isQuorum, boolean noAck, boolean again) {
         of(isQuorum).got(noAck, again);
         total().of(isQuorum).got(noAck, again);
     }
 
-    /** A message was to be fetched, and none was there. */
+    /** Counts a basic.get on an empty queue. */
     public void gotNothing(boolean isQuorum) {
         of(isQuorum).gotNothing();
         total().of(isQuorum).gotNothing();
     }
 
-    /** A message was acknowledged. */
+    /** Counts an acknowledged message. */
     public void acknowledged(boolean isQuorum) {
         of(isQuorum).acknowledged();
         total().of(isQuorum).acknowledged();
@@ -122,22 +122,22 @@ public final class ChannelCounters {
         channelsClosed++;
     }
 
-    /** What went out of queues of one type. */
+    /** The delivery counters for one queue type. */
     public DeliveryCounters of(boolean isQuorum) {
         return isQuorum ? quorum : classic;
     }
 
-    /** Messages that came in. */
+    /** The number of published messages. */
     public long published() {
         return published;
     }
 
-    /** How many of them came on a channel in confirm mode. */
+    /** The number of messages published in confirm mode. */
     public long publishedToConfirm() {
         return publishedToConfirm;
     }
 
-    /** How many of them found a queue. */
+    /** The number of messages that were routed to at least one queue. */
     public long messagesRouted() {
         return routed;
     }
@@ -146,32 +146,35 @@ public final class ChannelCounters {
         return confirmed;
     }
 
-    /** Messages that found no queue and were returned. */
+    /** The number of unroutable messages that were returned. */
     public long returned() {
         return returned;
     }
 
-    /** Messages that found no queue and were dropped. */
+    /** The number of unroutable messages that were dropped. */
     public long dropped() {
         return dropped;
     }
 
-    /** How many messages of a class of sizes came in, on a loop: {@link #SIZE_BOUNDS}, and one more for those beyond. */
+    /**
+     * The number of published messages in one bucket of {@link #SIZE_BOUNDS}, or in the extra bucket for larger ones.
+     * Only a loop's totals count this.
+     */
     public long ofSize(int sizeClass) {
         return sizes[sizeClass];
     }
 
-    /** Sum of the sizes of all bodies that came in, on a loop. */
+    /** The total size of all published bodies. Only a loop's totals count this. */
     public long bytes() {
         return bytes;
     }
 
-    /** On a loop. */
+    /** Only a loop's totals count this. */
     public long channelsOpened() {
         return channelsOpened;
     }
 
-    /** On a loop. */
+    /** Only a loop's totals count this. */
     public long channelsClosed() {
         return channelsClosed;
     }

@@ -15,10 +15,10 @@ public record ChiSquared(double statistic, int degreesOfFreedom, double pValue, 
     public static final double MIN_EXPECTED = 5;
 
     /**
-     * Tests counts.
+     * Tests the counts.
      *
-     * @param weights to which the counts should be in proportion; all positive
-     * @throws IllegalArgumentException when there are fewer than two counts, or too few counted for an answer
+     * @param weights the expected proportions of the counts; all positive
+     * @throws IllegalArgumentException if there are fewer than two counts, or the sample is too small for the test
      */
     public static ChiSquared of(long[] observed, int[] weights) {
         if (observed.length < 2) {

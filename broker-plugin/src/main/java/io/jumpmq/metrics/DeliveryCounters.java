@@ -1,6 +1,6 @@
 package io.jumpmq.metrics;
 
-/** What went out to consumers, and what came of it. Numbers only grow. */
+/** Counts deliveries, fetches and acknowledgements. The values only grow. */
 public final class DeliveryCounters {
     private long delivered;
     private long deliveredNoAck;
@@ -10,7 +10,7 @@ public final class DeliveryCounters {
     private long redelivered;
     private long acknowledged;
 
-    /** A message went to a consumer. */
+    /** Counts a delivery to a consumer. */
     public void delivered(boolean noAck, boolean again) {
         if (noAck) {
             deliveredNoAck++;
@@ -22,7 +22,7 @@ public final class DeliveryCounters {
         }
     }
 
-    /** A message was fetched. */
+    /** Counts a basic.get that returned a message. */
     public void got(boolean noAck, boolean again) {
         if (noAck) {
             gotNoAck++;
@@ -34,7 +34,7 @@ public final class DeliveryCounters {
         }
     }
 
-    /** A message was to be fetched, and none was there. */
+    /** Counts a basic.get on an empty queue. */
     public void gotNothing() {
         getEmpty++;
     }
@@ -43,7 +43,7 @@ public final class DeliveryCounters {
         acknowledged++;
     }
 
-    /** Deliveries that are to be acknowledged. */
+    /** The number of deliveries that require an acknowledgement. */
     public long delivered() {
         return delivered;
     }
@@ -52,7 +52,7 @@ public final class DeliveryCounters {
         return deliveredNoAck;
     }
 
-    /** Fetches that are to be acknowledged. */
+    /** The number of fetched messages that require an acknowledgement. */
     public long got() {
         return got;
     }
@@ -65,12 +65,12 @@ public final class DeliveryCounters {
         return getEmpty;
     }
 
-    /** How many of the deliveries and fetches were not the message's first. */
+    /** The number of deliveries and fetches that were redeliveries. */
     public long redelivered() {
         return redelivered;
     }
 
-    /** How many messages were acknowledged. */
+    /** The number of acknowledged messages. */
     public long acknowledgements() {
         return acknowledged;
     }

@@ -5,9 +5,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What is done with the files of a store, how much, and how long it took. Any thread. Numbers only grow. */
+/**
+ * Counts the reads, writes and flushes of a store's files, with their sizes and durations. Thread-safe. The values only
+ * grow.
+ */
 public final class DiskCounters {
-    /** Upper bounds of the classes of flushing times, in microseconds; the last class is open. */
+    /** The upper bounds of the flush time histogram, in microseconds. The last bucket has no bound. */
     public static final List<Long> FLUSH_BOUNDS_MICROS = List.of(
             250L,
             500L,
@@ -28,14 +31,13 @@ public final class DiskCounters {
     private final Operations flushes = new Operations();
     private final List<LongAdder> flushesByTime = new ArrayList<>();
 
-    /** All at zero. */
     public DiskCounters() {
         for (int i = 0; i <= FLUSH_BOUNDS_MICROS.size(); i++) {
             flushesByTime.add(new LongAdder());
         }
     }
 
-    /** Operations of one kind. */
+    /** The counters for one kind of operation. */
     public static final class Operations {
         private final LongAdder count = new LongAdder();
         private final LongAdder bytes = new LongAdder();
@@ -53,28 +55,28 @@ public final class DiskCounters {
             return count.sum();
         }
 
-        /** How much was read or written. */
+        /** The bytes that were read or written. */
         public long bytes() {
             return bytes.sum();
         }
 
-        /** How long all of them together took. */
+        /** The total duration of the operations. */
         public long nanos() {
             return nanos.sum();
         }
     }
 
-    /** So much was read. */
+    /** Counts a read. */
     public void read(long bytes, long nanos) {
         reads.done(bytes, nanos);
     }
 
-    /** So much was written. */
+    /** Counts a write. */
     public void written(long bytes, long nanos) {
         writes.done(bytes, nanos);
     }
 
-    /** What had been written was flushed. */
+    /** Counts a flush. */
     public void flushed(long nanos) {
         flushes.done(0, nanos);
         long micros = TimeUnit.NANOSECONDS.toMicros(nanos);
@@ -97,7 +99,7 @@ public final class DiskCounters {
         return flushes;
     }
 
-    /** How many flushes took so long: {@link #FLUSH_BOUNDS_MICROS}, and one more for those that took longer. */
+    /** The number of flushes in one bucket of {@link #FLUSH_BOUNDS_MICROS}, or in the extra bucket for slower ones. */
     public long flushesOfTime(int timeClass) {
         return flushesByTime.get(timeClass).sum();
     }

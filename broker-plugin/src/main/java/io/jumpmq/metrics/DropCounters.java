@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the messages that a node has dropped, and remembers a few of the places for the log. Any thread. */
+/**
+ * Counts the messages that a node has dropped, and remembers a few of the affected queues and exchanges for the log.
+ * Thread-safe.
+ */
 public final class DropCounters {
     /** How many queues or exchanges are remembered for each reason. */
     private static final int MAX_PLACES = 5;
@@ -17,7 +20,6 @@ public final class DropCounters {
 
     private final Map<DropReason, Counter> counters = new EnumMap<>(DropReason.class);
 
-    /** All counts start at zero. */
     public DropCounters() {
         for (DropReason reason : DropReason.values()) {
             counters.put(reason, new Counter(new LongAdder(), ConcurrentHashMap.newKeySet(0)));
@@ -48,7 +50,7 @@ public final class DropCounters {
         return of(reason).total.sum();
     }
 
-    /** The names of the first few places of drops since the last call. */
+    /** Returns the names of the first few queues, exchanges or nodes that dropped messages since the last call. */
     public List<String> takePlaces(DropReason reason) {
         Set<Object> places = of(reason).places;
         List<Object> taken = List.copyOf(places);

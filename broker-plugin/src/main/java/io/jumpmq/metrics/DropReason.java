@@ -40,7 +40,7 @@ public enum DropReason {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Whether a failure or a misconfiguration causes it, and not a rule that users have chosen. */
+    /** Whether the cause is a failure or a misconfiguration, and not a rule that users have chosen. */
     public boolean isFault() {
         return isFault;
     }

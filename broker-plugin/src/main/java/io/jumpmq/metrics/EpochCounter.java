@@ -3,15 +3,15 @@ package io.jumpmq.metrics;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts since the beginning, and since something has last changed, which is told by a growing number, the epoch. Any
- * thread counts; one that is late with an old epoch counts for the new one.
+ * A counter with two values: the total, and the count since the current epoch began. The epoch is a number that grows
+ * with each change of the counted object. Any thread may count; a late count with an old epoch goes to the current one.
  */
 public final class EpochCounter {
     private final LongAdder total = new LongAdder();
     private volatile long epoch;
     private volatile long before;
 
-    /** One more, in this epoch. */
+    /** Adds one in this epoch. */
     public void count(long nowEpoch) {
         if (nowEpoch != epoch) {
             turn(nowEpoch);
@@ -26,12 +26,12 @@ public final class EpochCounter {
         }
     }
 
-    /** All that were counted. */
+    /** The count over all epochs. */
     public long total() {
         return total.sum();
     }
 
-    /** Those that were counted since this epoch, the present one, began. */
+    /** The count since the given epoch began, which must be the current one. */
     public long since(long nowEpoch) {
         return epoch == nowEpoch ? total.sum() - before : 0;
     }

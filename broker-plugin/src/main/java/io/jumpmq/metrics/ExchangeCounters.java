@@ -2,12 +2,12 @@ package io.jumpmq.metrics;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What was published to one exchange, from any thread. Numbers only grow. */
+/** Counts the messages published to one exchange. Thread-safe. The values only grow. */
 public final class ExchangeCounters {
     private final LongAdder in = new LongAdder();
     private final LongAdder out = new LongAdder();
 
-    /** A message came in and went to so many queues. */
+    /** Counts a message that was routed to this many queues. */
     public void routed(int queues) {
         in.increment();
         if (queues > 0) {
@@ -15,12 +15,12 @@ public final class ExchangeCounters {
         }
     }
 
-    /** Messages published to it. */
+    /** The number of messages published to the exchange. */
     public long in() {
         return in.sum();
     }
 
-    /** To how many queues they went, in all. */
+    /** The number of copies that were routed to queues. */
     public long out() {
         return out.sum();
     }

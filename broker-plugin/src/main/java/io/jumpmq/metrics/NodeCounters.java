@@ -6,9 +6,12 @@ import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** What seldom happens on a node: connections and queues that come and go, logins. Any thread. Numbers only grow. */
+/**
+ * Counts a node's infrequent events: logins, and connections and queues that are created or closed. Thread-safe. The
+ * values only grow.
+ */
 public final class NodeCounters {
-    /** How often one thing happened. */
+    /** The counted events. */
     public enum Event {
         CONNECTION_OPENED,
         CONNECTION_CLOSED,
@@ -25,19 +28,18 @@ public final class NodeCounters {
 
     private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
 
-    /** All at zero. */
     public NodeCounters() {
         for (Event event : Event.values()) {
             counts.put(event, new LongAdder());
         }
     }
 
-    /** It happened once more. */
+    /** Counts one occurrence. */
     public void count(Event event) {
         of(counts.get(event)).increment();
     }
 
-    /** How often it has happened. */
+    /** The number of occurrences. */
     public long of(Event event) {
         return of(counts.get(event)).sum();
     }

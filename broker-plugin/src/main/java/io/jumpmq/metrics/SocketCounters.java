@@ -3,8 +3,8 @@ package io.jumpmq.metrics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What went through one connection's socket, and, through it, what went through all of its loop: each count goes to both,
- * so that the sum keeps what those have counted that are gone. Numbers only grow.
+ * The traffic of one connection's socket, or the totals of all sockets on a loop. A connection adds each count to its
+ * loop's totals too, so the totals include closed connections. The values only grow.
  */
 public final class SocketCounters {
     private final @Nullable SocketCounters loop;
@@ -17,17 +17,17 @@ public final class SocketCounters {
         this.loop = loop;
     }
 
-    /** Those of a loop. */
+    /** Creates the totals of a loop. */
     public static SocketCounters ofLoop() {
         return new SocketCounters(null);
     }
 
-    /** Those of a connection on the loop that {@code loop} counts for. */
+    /** Creates the counters of a connection, which also count in its loop's totals. */
     public static SocketCounters ofConnection(SocketCounters loop) {
         return new SocketCounters(loop);
     }
 
-    /** Something came in. */
+    /** Counts a read. */
     public void received(int bytes) {
         receivedBytes += bytes;
         reads++;
@@ -36,7 +36,7 @@ public final class SocketCounters {
         }
     }
 
-    /** Something was handed to the socket. */
+    /** Counts a write. */
     public void sent(int bytes) {
         sentBytes += bytes;
         writes++;
@@ -49,7 +49,7 @@ public final class SocketCounters {
         return receivedBytes;
     }
 
-    /** How often something came in. */
+    /** The number of reads. */
     public long reads() {
         return reads;
     }
@@ -58,7 +58,7 @@ public final class SocketCounters {
         return sentBytes;
     }
 
-    /** How often something was handed to the socket. */
+    /** The number of writes. */
     public long writes() {
         return writes;
     }

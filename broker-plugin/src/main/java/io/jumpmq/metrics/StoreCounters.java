@@ -1,8 +1,8 @@
 package io.jumpmq.metrics;
 
 /**
- * Which messages went into a store and came back. What is appended is counted by the store's writing thread, what is read
- * by its reading one. Numbers only grow.
+ * Counts the messages that a store has written and read back. The writing thread counts the appends, and the reading
+ * threads count the reads. The values only grow.
  */
 public final class StoreCounters {
     private long written;
@@ -11,9 +11,9 @@ public final class StoreCounters {
     private long read;
 
     /**
-     * A message was appended.
+     * Counts an appended message.
      *
-     * @param persistent if not, its queue only makes room in memory
+     * @param persistent false if the message is only paged out to free memory
      */
     public void appended(boolean persistent, int bodyBytes) {
         if (persistent) {
@@ -24,27 +24,27 @@ public final class StoreCounters {
         }
     }
 
-    /** So many messages were read back for their queues. */
+    /** Counts messages that were read back for their queues. */
     public void read(int messages) {
         read += messages;
     }
 
-    /** Persistent messages. */
+    /** The number of persistent messages that were written. */
     public long written() {
         return written;
     }
 
-    /** Messages that were written only because memory was short. */
+    /** The number of messages that were written only because memory was short. */
     public long pagedOut() {
         return pagedOut;
     }
 
-    /** Size of their bodies. */
+    /** The total body size of the paged-out messages. */
     public long pagedOutBytes() {
         return pagedOutBytes;
     }
 
-    /** Messages that were read back for their queues. */
+    /** The number of messages that were read back for their queues. */
     public long read() {
         return read;
     }

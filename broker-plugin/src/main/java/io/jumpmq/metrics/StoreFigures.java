@@ -1,17 +1,17 @@
 package io.jumpmq.metrics;
 
 /**
- * How a store stands, for operators. The numbers are a moment old, and need not be of the same moment.
+ * A store's statistics, for operators. The values may be slightly stale, and need not be from the same instant.
  *
- * @param segments files that messages are in
- * @param diskBytes their size
- * @param liveBytes how much of that is taken by messages that are still there
- * @param unflushedBytes size of what was handed over and is not durable yet
- * @param lowOnDisk whether publishers wait for room on the disk
- * @param damagedMessages how many messages cannot be read any more
- * @param failed whether the disk has failed: nothing is confirmed any more
- * @param messages what went in and out
- * @param disk what that took
+ * @param segments the number of segment files
+ * @param diskBytes their total size
+ * @param liveBytes the part of that size that live messages take
+ * @param unflushedBytes the size of the submitted data that is not durable yet
+ * @param lowOnDisk whether publishers are blocked for lack of disk space
+ * @param damagedMessages the number of unreadable messages
+ * @param failed whether the disk has failed, after which nothing is confirmed
+ * @param messages the counts of written and read messages
+ * @param disk the counts of disk operations
  */
 public record StoreFigures(
         int segments,
@@ -23,7 +23,7 @@ public record StoreFigures(
         boolean failed,
         StoreCounters messages,
         DiskCounters disk) {
-    /** Of a node that stores nothing. */
+    /** The statistics of a node without a store. */
     public static final StoreFigures NONE =
             new StoreFigures(0, 0, 0, 0, false, 0, false, new StoreCounters(), new DiskCounters());
 }

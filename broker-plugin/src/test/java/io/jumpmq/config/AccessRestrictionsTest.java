@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A restriction of access that cannot be enforced stops the start. */
+/** An access restriction that cannot be enforced stops the start. */
 class AccessRestrictionsTest {
     private static final String VERIFYING = ";ssl_options.certfile = c;ssl_options.verify = verify_peer";
 
@@ -41,7 +41,7 @@ class AccessRestrictionsTest {
                 "ssl_options.cacerts.1 = inline" + VERIFYING,
                 "trust_store.directory = /allowed" + VERIFYING
             })
-    void ignoringItWouldAdmitMoreClients(String lines) {
+    void anUnsupportedSettingThatRestrictsAccessStopsTheStart(String lines) {
         assertThatThrownBy(() -> read(lines))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("conf:1: " + lines.split(" ", 2)[0]);
@@ -61,7 +61,7 @@ class AccessRestrictionsTest {
                 "ssl_options.crl_check = false" + VERIFYING,
                 "ssl_options.crl_check = peer;ssl_options.certfile = c"
             })
-    void ignoringItAdmitsNoMoreClients(String lines) {
+    void aSettingThatIsSafeToIgnoreDoesNotStopTheStart(String lines) {
         assertThatCode(() -> read(lines)).doesNotThrowAnyException();
     }
 

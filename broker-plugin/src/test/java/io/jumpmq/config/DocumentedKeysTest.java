@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Keys that documents name are keys of ours; those that are said to be missing are none. */
+/** Every key that the documents name exists, except for those that they list as unsupported. */
 class DocumentedKeysTest {
     private static final Path DOCUMENTS = Path.of("..", "docs");
     private static final Path CHART_SCHEMA = Path.of("src/dist/chart/values.schema.json");
@@ -23,7 +23,7 @@ class DocumentedKeysTest {
     /** A key with a dot, between backticks or before {@code = value}. */
     private static final Pattern KEY = Pattern.compile("`([a-z_]+(?:\\.[a-z0-9_*]+)+)(?: = [^`]*)?`");
 
-    /** What looks like a key: files, hosts, methods and exchanges of AMQP, fields of the API. */
+    /** Names that only look like keys: files, hosts, AMQP methods and exchanges, and API fields. */
     private static final Pattern OTHER = Pattern.compile(
             ".*\\.(conf|config|md|json|jar|log|sum|txt|d|service|yml|example)|tls\\.(crt|key)|(connection|channel|exchange|queue|basic|tx)\\.[a-z]+|amq\\..*|total\\.rss|io\\..*");
 
@@ -59,7 +59,7 @@ class DocumentedKeysTest {
 
     @ParameterizedTest
     @MethodSource("pages")
-    void theyAreOurs(String document) throws IOException {
+    void everyDocumentedKeyExists(String document) throws IOException {
         String text = Files.readString(DOCUMENTS.resolve(document)).split(MISSING, 2)[0];
         assertThat(keys(text))
                 .allSatisfy(key -> assertThat(isOurs(key) || beginsOurs(key) || isValueOfTheChart(key))
@@ -68,12 +68,12 @@ class DocumentedKeysTest {
     }
 
     @Test
-    void theSampleFileIsTheOneThatIsPrinted() throws IOException {
+    void theSampleFileEqualsTheGeneratedOne() throws IOException {
         assertThat(DOCUMENTS.resolve("jumpmq.conf")).hasContent(SampleFile.text());
     }
 
     @Test
-    void theMissingAreKnownToBeMissing() throws IOException {
+    void keysDocumentedAsMissingAreReportedAsUnsupported() throws IOException {
         String text = Files.readString(DOCUMENTS.resolve("compatibility.md"));
         List<String> missing = keys(text.substring(text.indexOf(MISSING)));
         assertThat(missing).isNotEmpty().allSatisfy(key -> {

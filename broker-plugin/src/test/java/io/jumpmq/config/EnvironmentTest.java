@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Variables set what they say, or the start stops; those that mean something else do neither. */
+/** A variable that is meant as a setting either takes effect or stops the start. Other variables do neither. */
 class EnvironmentTest {
     @TempDir
     private Path directory;
@@ -55,7 +55,7 @@ class EnvironmentTest {
     }
 
     @Test
-    void aPasswordThatCannotBeHadStopsTheStart() {
+    void anUnavailablePasswordStopsTheStart() {
         String none = directory.resolve("none").toString();
         refused(Map.of("RABBITMQ_DEFAULT_PASS_FILE", none), "RABBITMQ_DEFAULT_PASS_FILE: cannot read the file " + none);
         refused(Map.of("RABBITMQ_DEFAULT_PASS_FILE", ""), "RABBITMQ_DEFAULT_PASS_FILE: cannot read the file");
@@ -77,7 +77,7 @@ class EnvironmentTest {
     }
 
     @Test
-    void rabbitMqsPlacesAreOurs() {
+    void rabbitMqsAddressAndDirectoryVariablesApply() {
         Settings settings = read(Map.of(
                 "RABBITMQ_NODENAME", "rabbit@here",
                 "RABBITMQ_NODE_IP_ADDRESS", "::1",
@@ -99,12 +99,12 @@ class EnvironmentTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"RABBITMQ_DEFAULT_PASWORD", "RABBITMQ_SSL_CERTFILE", "RABBITMQ_VM_MEMORY_HIGH_WATERMARK"})
-    void whatWouldLetSomebodyInOrKeepSomebodyOutStopsTheStart(String name) {
+    void anUnsupportedVariableThatAffectsAccessStopsTheStart(String name) {
         refused(Map.of(name, "x"), "the environment variable " + name + " is not supported");
     }
 
     @Test
-    void othersOfRabbitMqsAreAWarningOrOfItsInnerLife() {
+    void otherRabbitMqVariablesGetAWarningUnlessTheyAreInternal() {
         assertThat(read(Map.of("RABBITMQ_ADVANCED_CONFIG_FILE", "/a")).warnings())
                 .containsExactly("The environment variable RABBITMQ_ADVANCED_CONFIG_FILE has no effect in JumpMQ");
         assertThat(read(Map.of(
@@ -118,7 +118,7 @@ class EnvironmentTest {
     }
 
     @Test
-    void whatKubernetesTellsOfAServiceSetsNothing() {
+    void kubernetesServiceVariablesAreIgnored() {
         Map<String, String> environment = new HashMap<>();
         for (String service :
                 new String[] {"JUMPMQ", "RABBITMQ", "JUMPMQ_HEADLESS", "RABBITMQ_NODE", "JUMPMQ_MANAGEMENT_TCP"}) {
@@ -149,7 +149,7 @@ class EnvironmentTest {
     }
 
     @Test
-    void whatCommandsAndTheLauncherReadStopsNoServer() throws IOException {
+    void variablesOfTheCommandsAndTheLauncherDoNotStopTheServer() throws IOException {
         Set<String> names = new TreeSet<>();
         try (Stream<Path> sources = Files.walk(Path.of("src", "main", "java"))) {
             for (Path source : Stream.concat(sources, Stream.of(Path.of("..", "jumpmq")))

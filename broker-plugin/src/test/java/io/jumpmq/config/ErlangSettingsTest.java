@@ -23,7 +23,7 @@ class ErlangSettingsTest {
         return new Settings.Builder(Map.of(VARIABLE, text)).environment().buildLeniently();
     }
 
-    /** As in the image, which may have only conf.d. */
+    /** Reads the files as in the container image, which may have only conf.d. */
     private Settings files(String conf, String advanced, Map<String, String> environment) throws IOException {
         Path more = Files.createDirectories(folder.resolve("conf.d"));
         Files.writeString(more.resolve("10.conf"), conf);
@@ -56,7 +56,7 @@ class ErlangSettingsTest {
         -rabbitmq_auth_backend_oauth2 key_config [{cacertfile,"c"}] | auth_oauth2.https.cacertfile=c
         -rabbitmq_auth_backend_oauth2 verify_aud false | auth_oauth2.verify_aud=false
         """)
-    void aParameterAppliesAsItsSetting(String arguments, String equivalent) {
+    void anErlangParameterSetsItsEquivalentSetting(String arguments, String equivalent) {
         Settings.Builder expected = new Settings.Builder();
         for (String line : equivalent.split(";", -1)) {
             String[] keyAndValue = line.split("=", 2);
@@ -85,7 +85,7 @@ class ErlangSettingsTest {
     }
 
     @Test
-    void everyOtherArgumentIsNamedWithoutItsValue() {
+    void everyOtherArgumentIsReportedWithoutItsValue() {
         Settings settings = arguments("+P 99 -setcookie s3cret -kernel net_ticktime 9 -proto_dist inet_tls"
                 + " -rabbit log_levels [{connection,error}] frame_max 0 -rabbitmq_mqtt default_pass <<\"s3cret\">>");
         assertThat(settings.errors()).isEmpty();
@@ -151,7 +151,7 @@ class ErlangSettingsTest {
     }
 
     @Test
-    void theVariablesOfTheEnvironmentScriptAreNamed() throws IOException {
+    void theVariablesOfTheEnvironmentScriptAreReported() throws IOException {
         Files.writeString(folder.resolve("rabbitmq-env.conf"), "# NODENAME=a\nSERVER_START_ARGS='-rabbit heartbeat 7'");
         assertThat(files("", "", Map.of()).warnings())
                 .singleElement()

@@ -10,7 +10,10 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Every key that RabbitMQ's schemas have had from 3.8 to 4.3 is a setting here, or it is decided what becomes of it. */
+/**
+ * Every key in RabbitMQ's schemas from 3.8 to 4.3 is either a JumpMQ setting or classified in the table of unsupported
+ * keys.
+ */
 class RabbitMqKeysTest {
     private static List<String> lines(String resource) throws IOException {
         try (InputStream in = Objects.requireNonNull(RabbitMqKeysTest.class.getResourceAsStream(resource))) {
@@ -21,7 +24,7 @@ class RabbitMqKeysTest {
         }
     }
 
-    /** A key as a file has it: the schemas write {@code $name} where names follow. */
+    /** A schema key as it appears in a file. The schemas write {@code $name} for a user-chosen part. */
     private static String inAFile(String key) {
         return key.replace("$num", "1").replace("$index", "1").replace("$", "");
     }
@@ -31,7 +34,7 @@ class RabbitMqKeysTest {
     }
 
     @Test
-    void eachKeyOfTheSchemasIsDecided() throws IOException {
+    void eachSchemaKeyIsSupportedOrClassified() throws IOException {
         List<String> keys = lines("rabbitmq-schema-keys.txt");
         assertThat(keys).hasSizeGreaterThan(1_000);
         assertThat(keys.stream().map(RabbitMqKeysTest::inAFile).filter(key -> !isDecided(key)))
@@ -39,7 +42,7 @@ class RabbitMqKeysTest {
     }
 
     @Test
-    void eachLineOfTheTableIsAboutAKeyOfTheSchemasThatIsNoSetting() throws IOException {
+    void eachTableRowMatchesAnUnsupportedSchemaKey() throws IOException {
         List<String> keys = lines("rabbitmq-schema-keys.txt").stream()
                 .map(RabbitMqKeysTest::inAFile)
                 .toList();
@@ -53,7 +56,7 @@ class RabbitMqKeysTest {
     }
 
     @Test
-    void whatDependsOnTheValueIsMissedOnlyForOthers() {
+    void anUnsupportedKeyWithAHarmlessValueIsIgnored() {
         assertThat(RabbitMqKeys.verdict("management.disable_stats", "false").kind())
                 .isEqualTo(RabbitMqKeys.Kind.IGNORED);
         assertThat(RabbitMqKeys.verdict("management.disable_stats", "true").kind())

@@ -12,7 +12,7 @@ class ReleasedSettingsTest {
     private static final List<String> SAMPLE_VALUES = List.of("5000", "0.5", "64MB", "true", "infinity");
 
     @Test
-    void settingsWithTheirDefaultsAndKindsOfValues() throws Exception {
+    void releasedSettingsKeepTheirDefaultsAndValueKinds() throws Exception {
         ReleasedList settings = new ReleasedList("settings.txt");
         for (Option<?> option : Options.ALL) {
             settings.add(option.key(), describeDefault(option));

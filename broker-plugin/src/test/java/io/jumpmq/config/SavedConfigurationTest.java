@@ -31,7 +31,7 @@ class SavedConfigurationTest {
 
     @ParameterizedTest
     @EnumSource
-    void filesConfDAndPasswordFilesMeanTheSame(Saved saved) throws IOException {
+    void configurationAndPasswordFilesAreReadInEveryEncoding(Saved saved) throws IOException {
         saved.write(Files.createDirectory(folder.resolve("conf.d")).resolve("more.conf"), "heartbeat = 7\n");
         Path password = saved.write(folder.resolve("password"), "secrét\n");
         Settings settings = new Settings.Builder(Map.of("RABBITMQ_DEFAULT_PASS_FILE", password.toString()))
@@ -45,7 +45,7 @@ class SavedConfigurationTest {
     }
 
     @Test
-    void aStrayByteMattersOnlyOutsideComments() throws IOException {
+    void invalidUtf8MattersOnlyOutsideComments() throws IOException {
         assertThat(read("# Grüße\nheartbeat = 5 # fünf\ncluster_name = süd\n".getBytes(ISO_8859_1))
                         .errors())
                 .singleElement()
@@ -80,7 +80,7 @@ class SavedConfigurationTest {
     }
 
     @Test
-    void anErlangFileGetsOneErrorThatSaysSo() throws IOException {
+    void aFileInErlangSyntaxGetsOneErrorThatNamesTheSyntax() throws IOException {
         assertThat(read("%% classic;[;  {rabbit, [{tcp_listeners, [5672]}]};].").errors())
                 .singleElement()
                 .asString()
@@ -96,7 +96,7 @@ class SavedConfigurationTest {
         "connection_max, 4294967295, 1000000",
         "management.cors.max_age, 31536000, 86400"
     })
-    void aVeryLargeBoundIsTakenOrCappedWithAWarning(String key, String given, String applied) throws IOException {
+    void aVeryLargeLimitIsAcceptedOrCappedWithAWarning(String key, String given, String applied) throws IOException {
         Settings settings = read(key + " = " + given);
         assertThat(settings.errors()).isEmpty();
         assertThat(settings.described()).containsEntry(key, applied);

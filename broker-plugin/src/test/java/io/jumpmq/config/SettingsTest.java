@@ -12,7 +12,7 @@ import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is read from files, variables and the command line, and how mistakes are told. */
+/** Reading settings from files, variables and the command line, and reporting errors. */
 class SettingsTest {
     @TempDir
     private Path directory;
@@ -61,7 +61,7 @@ class SettingsTest {
     }
 
     @Test
-    void theCommandLineComesBeforeTheEnvironmentAndThatBeforeTheFile() throws IOException {
+    void theCommandLineOverridesTheEnvironmentWhichOverridesTheFile() throws IOException {
         Settings settings = new Settings.Builder(Map.of(
                         "JUMPMQ_HEARTBEAT", "2", "JUMPMQ_CHANNEL_MAX", "2", "RABBITMQ_DEFAULT_USER", "r", "HOME", "/"))
                 .file(file("heartbeat = 1\nchannel_max = 1\nframe_max = 5000\ndefault_user = f"))
@@ -75,7 +75,7 @@ class SettingsTest {
     }
 
     @Test
-    void aMistakeIsToldWithFileLineKeyAndWhatIsAllowed() {
+    void anErrorNamesTheFileLineKeyAndAllowedValues() {
         refused("\nheartbeat = -4", "jumpmq.conf:2: heartbeat = -4: it must be a whole number from 0 to 65535");
         refused(
                 "heartbeet = 4",
@@ -94,7 +94,7 @@ class SettingsTest {
     }
 
     @Test
-    void allMistakesOfAFileAreToldAtOnce() {
+    void allErrorsOfAFileAreReportedAtOnce() {
         assertThatThrownBy(() -> read("heartbeet = 4\nheartbeat = -4\n# fine\nframe_max = 5000\nnonsense\nmqtt.x = 1"))
                 .isInstanceOf(ConfigException.class)
                 .extracting(thrown ->
@@ -126,7 +126,7 @@ class SettingsTest {
     }
 
     @Test
-    void aFileMayNameVariables() throws IOException {
+    void aFileMayReferToVariables() throws IOException {
         Settings settings = new Settings.Builder(Map.of("SEED", "s$1cret"))
                 .file(file("default_pass = $(SEED)\ndefault_user = a$(SEED)b"))
                 .build();
@@ -144,7 +144,7 @@ class SettingsTest {
     }
 
     @Test
-    void rabbitMqsKeysThatMakeNoDifferenceAreTakenAndTold() throws IOException {
+    void irrelevantRabbitMqKeysAreAcceptedAndListedAsIgnored() throws IOException {
         Settings settings = read("cluster_keepalive_interval = 10000\nmanagement.rates_mode = basic");
         assertThat(settings.ignored())
                 .hasSize(2)
@@ -155,7 +155,7 @@ class SettingsTest {
     }
 
     @Test
-    void whatIsMissedIsAWarningThatSaysWhatOnceForAllItsKeys() throws IOException {
+    void anUnsupportedFeatureGetsOneWarningForAllItsKeys() throws IOException {
         Settings settings = read(
                 "mqtt.vhost = /\nmanagement.disable_stats = true\nmqtt.prefetch = 5\nauth_backends.1 = ldap\nauth_backends.2 = internal");
         assertThat(settings.warnings())
@@ -170,9 +170,9 @@ class SettingsTest {
                 .isEmpty();
     }
 
-    /** As documentation and images have it. */
+    /** The file has the settings that RabbitMQ's documentation and images commonly use. */
     @Test
-    void aUsualFileIsTakenWithoutAnEdit() throws IOException {
+    void aTypicalRabbitMqFileIsAcceptedUnchanged() throws IOException {
         Settings settings = read("""
             ## Networking
             listeners.tcp = none
@@ -217,7 +217,7 @@ class SettingsTest {
     }
 
     @Test
-    void aTimeoutMayNeverPass() throws IOException {
+    void aTimeoutCanBeDisabled() throws IOException {
         for (String never : List.of("0", "undefined", "false", "infinity")) {
             assertThat(read("consumer_timeout = " + never).get(Options.CONSUMER_TIMEOUT))
                     .as(never)
@@ -231,7 +231,7 @@ class SettingsTest {
     }
 
     @Test
-    void theSampleFileSetsNothingAndIsRightWhenItsCommentsAreLifted() throws IOException {
+    void theSampleFileSetsNothingAndIsValidWhenUncommented() throws IOException {
         assertThat(read(SampleFile.text())).isNotNull();
         String lifted = SampleFile.text()
                 .lines()

@@ -112,7 +112,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aMemberThatMissedAllPushesPullsBothKinds() {
+    void aMemberThatMissedAllPushesPullsTheItemsOfBothTopicKinds() {
         form(6, member -> true);
         cluster.isCut = (from, to) -> to == 6;
         publish(1, 1, 10);
@@ -127,7 +127,7 @@ class BroadcastTest {
     }
 
     @Test
-    void theFilterHoldsForPushesAndForRepair() {
+    void theReceiverFilterAppliesToPushesAndToRepair() {
         form(8, member -> member.id() % 2 == 1);
         publish(1, 1, 10);
         publishLatest(1, "load");
@@ -168,7 +168,7 @@ class BroadcastTest {
     }
 
     @Test
-    void aMemberBehindWhatPeersKeepIsToldOfTheGap() {
+    void aMemberThatNeedsEvictedItemsIsToldOfTheGap() {
         form(2, member -> true);
         every.get(1).skipTo(STREAM, 500, cluster.now);
         publish(1, 501, 10);
@@ -180,7 +180,7 @@ class BroadcastTest {
     }
 
     @Test
-    void theCeilingHoldsAndNoItemStarves() {
+    void theBandwidthCeilingHoldsAndNoItemStarves() {
         cluster.settings = GossipSettings.LAN.withCeiling(20_000);
         form(6, member -> true);
         long before = cluster.get(1).count(Counter.BYTES_SENT);

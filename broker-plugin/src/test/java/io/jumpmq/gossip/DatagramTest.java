@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What a member does with datagrams that it should not trust. */
+/** How a member handles forged, damaged and replayed datagrams. */
 class DatagramTest {
     private final TestCluster cluster = new TestCluster().form(3);
     private final Gossip receiver = cluster.get(2);
@@ -38,7 +38,7 @@ class DatagramTest {
         receiver.receive(TestCluster.address(1), datagram, cluster.now);
     }
 
-    /** An authentic datagram of member 3 with any frames. */
+    /** An authentic datagram from member 3 that contains these frames. */
     private byte[] sealed(byte[] frames) {
         byte[] content = new byte[32 + frames.length];
         int at = FrameWriter.putFixed(content, 0, 3, Long.BYTES);
@@ -71,7 +71,7 @@ class DatagramTest {
     }
 
     @Test
-    void aCutOfAnyLengthIsDroppedAndCounted() {
+    void aTruncatedDatagramIsDroppedAndCounted() {
         byte[] datagram = itemFor(2);
         IntStream.range(0, datagram.length).forEach(length -> receive(Arrays.copyOf(datagram, length)));
 
@@ -157,7 +157,7 @@ class DatagramTest {
         assertThat(cluster.sent).allMatch(datagram -> datagram.bytes().length <= Gossip.MAX_DATAGRAM_BYTES);
     }
 
-    /** Without the header, whose numbers are all below 128 in a young cluster. */
+    /** Strips the header. In a new cluster, each of its numbers is below 128 and takes one byte. */
     private static byte[] frames(byte[] content) {
         return Arrays.copyOfRange(content, Long.BYTES + 3 + Integer.BYTES, content.length);
     }

@@ -120,7 +120,7 @@ class MembershipTest {
     }
 
     @Test
-    void transmissionsFollowTheClusterSize() {
+    void theTransmissionCountGrowsWithTheClusterSize() {
         assertThat(IntStream.of(6, 14, 100, 1_000).map(GossipSettings::transmissions))
                 .containsExactly(4, 8, 12, 16);
     }

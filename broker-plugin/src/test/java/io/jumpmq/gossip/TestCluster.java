@@ -34,7 +34,7 @@ final class TestCluster {
         return Seal.aesGcm(KEY, CLUSTER, random.split());
     }
 
-    /** Starts or restarts a member, which joins nothing yet. */
+    /** Starts or restarts a member, without joining a cluster. */
     Gossip start(int id, long generation, String region) {
         Gossip gossip = new Gossip(
                 Member.starting(id, generation, address(id), region, "generation " + generation),
@@ -74,7 +74,7 @@ final class TestCluster {
         }
     }
 
-    /** The states in which the other members have this one; null for those that do not know it. */
+    /** The states that the other members report for this one; null for those that do not know it. */
     Set<Member.State> viewsOf(int id) {
         Set<Member.State> states = new HashSet<>();
         members.forEach((other, gossip) -> {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Each nested class uses the extension as an application's test class would. */
 class JumpMqExtensionTest {
-    /** Left open, so that only closing their broker ends them. */
+    /** The tests leave these open, so that only the broker's shutdown closes them. */
     private static final List<Connection> CONNECTIONS = new CopyOnWriteArrayList<>();
 
     private static Channel connect(JumpMq broker, String user) throws Exception {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class CountersTest {
     @Test
-    void aFlushIsInTheFirstClassThatIsLongEnough() {
+    void aFlushCountsInTheFirstHistogramBucketThatCoversItsDuration() {
         DiskCounters counters = new DiskCounters();
         counters.flushed(0);
         counters.flushed(TimeUnit.MICROSECONDS.toNanos(250));
@@ -24,7 +24,7 @@ class CountersTest {
     }
 
     @Test
-    void aLoopKeepsWhatItsConnectionsHaveCounted() {
+    void aLoopsTotalsIncludeAllItsConnections() {
         SocketCounters loop = SocketCounters.ofLoop();
         SocketCounters one = SocketCounters.ofConnection(loop);
         SocketCounters other = SocketCounters.ofConnection(loop);

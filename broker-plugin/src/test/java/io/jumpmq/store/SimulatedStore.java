@@ -26,7 +26,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** A store on simulated disks. What its threads do are steps of a simulation, so that the power may go after any. */
+/**
+ * A store on simulated disks. The work of its threads runs as simulation steps, so the power may fail after any step.
+ */
 public final class SimulatedStore implements NodeStorage {
     public static final long SEGMENT = 64 << 10;
 
@@ -50,7 +52,7 @@ public final class SimulatedStore implements NodeStorage {
     private boolean broken;
     private boolean flushesWait;
 
-    /** Runs what it is given when it is told to. */
+    /** An executor that runs its tasks only when the simulation asks. */
     private static final class Tasks extends AbstractExecutorService {
         private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
 
@@ -91,13 +93,13 @@ public final class SimulatedStore implements NodeStorage {
         }
     }
 
-    /** Opens what is on these disks. */
+    /** Opens the store on these disks. */
     public SimulatedStore(Simulation simulation, SimulatedDisk catalogDisk, SimulatedDisk messageDisk)
             throws IOException {
         this(simulation, catalogDisk, messageDisk, new SimulatedDisk(), Duration.ZERO, SEGMENT);
     }
 
-    /** One of a node that may belong to a cluster. */
+    /** Opens the store of a node that may belong to a cluster. */
     SimulatedStore(
             Simulation simulation,
             SimulatedDisk catalogDisk,
@@ -123,7 +125,7 @@ public final class SimulatedStore implements NodeStorage {
         threads = new SteppedThreads(store.messages());
     }
 
-    /** A node alone in the world, on these disks. */
+    /** Starts a standalone node on these disks. */
     static SimulatedNode node(
             SimulatedDisk catalogDisk,
             SimulatedDisk messageDisk,
@@ -140,7 +142,7 @@ public final class SimulatedStore implements NodeStorage {
         return new SimulatedNode.Shape(LOOPS, memoryBytes, CONNECTION_BYTES);
     }
 
-    /** Has the catalog's journal of a node begin anew. */
+    /** Makes a node write a catalog snapshot and begin a new journal. */
     static void snapshot(SimulatedNode node) {
         Loop loop = node.broker().commands().loop();
         JournalRecorder recorder = (JournalRecorder) ((SimulatedStore) node.storage()).store.catalogRecorder();
@@ -173,7 +175,7 @@ public final class SimulatedStore implements NodeStorage {
         nanos += time.toNanos();
     }
 
-    /** While on, the flushing thread does nothing. */
+    /** Suspends or resumes the flushing thread. */
     public void holdFlushes(boolean on) {
         flushesWait = on;
     }

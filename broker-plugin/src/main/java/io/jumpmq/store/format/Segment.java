@@ -40,7 +40,7 @@ public final class Segment {
         return capacity;
     }
 
-    /** The offset behind the last record. */
+    /** The offset after the last record. */
     public long end() {
         return end;
     }
@@ -54,12 +54,12 @@ public final class Segment {
         end += bytes;
     }
 
-    /** Recovery has found the end of its records. */
+    /** Sets the end of the records, once recovery has found it. */
     public void endsAt(long offset) {
         end = offset;
     }
 
-    /** Cuts off the file behind the last record. */
+    /** Truncates the file after the last record. */
     public void truncate() throws IOException {
         file.truncate(end);
         capacity = end;
