@@ -17,17 +17,21 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a user may do in a virtual host, whatever way they came. Each of these checks throws ACCESS_REFUSED when they may not.
+ * The permissions of a user in a virtual host, for every protocol. Each check throws ACCESS_REFUSED if the user lacks
+ * the permission.
  *
- * @param name the user's
- * @param user null: there is no such user any more, and nothing is permitted
+ * @param name the user's name
+ * @param user null if the user no longer exists, in which case nothing is permitted
  */
 public record Authorization(
         VirtualHost vhost, String name, @Nullable Principal user) {
-    /** What permissions call the exchange without a name. */
+    /** The name that permissions use for the default exchange. */
     public static final String DEFAULT_EXCHANGE = "amq.default";
 
-    /** By the permissions of this moment: the catalog may have changed a user's, but never a token's. */
+    /**
+     * Returns the user's current permissions. The catalog may have changed those of a stored user, but never those of a
+     * token.
+     */
     public static Authorization now(Catalog catalog, VirtualHost vhost, Principal user) {
         return new Authorization(vhost, user.name(), user instanceof User ? catalog.user(user.name()) : user);
     }
@@ -36,7 +40,7 @@ public record Authorization(
         return user != null && user.allows(vhost.name(), operation, resource);
     }
 
-    /** Lets the user do this to what has this name. */
+    /** Checks that the user may apply the operation to the named resource. */
     public void require(Operation operation, String kind, String resource) {
         if (!allows(operation, resource)) {
             throw new AmqpException(
@@ -50,12 +54,12 @@ public record Authorization(
         require(operation, "queue", queue);
     }
 
-    /** The one without a name has one here. */
+    /** Checks an operation on an exchange. The default exchange is checked as {@link #DEFAULT_EXCHANGE}. */
     public void requireExchange(Operation operation, String exchange) {
         require(operation, "exchange", exchange.isEmpty() ? DEFAULT_EXCHANGE : exchange);
     }
 
-    /** Lets the user declare a queue; its dead letters go only where the user may publish. */
+    /** Checks that the user may declare the queue, and may publish to its dead-letter exchange. */
     public void requireQueueDeclaration(String queue, FieldTable arguments) {
         requireQueue(Operation.CONFIGURE, queue);
         String deadLetters = arguments.text("x-dead-letter-exchange");
@@ -65,7 +69,7 @@ public record Authorization(
         }
     }
 
-    /** Lets the user declare an exchange; what it cannot route goes only where the user may publish. */
+    /** Checks that the user may declare the exchange, and may publish to its alternate exchange. */
     public void requireExchangeDeclaration(String exchange, FieldTable arguments) {
         requireExchange(Operation.CONFIGURE, exchange);
         String alternate = arguments.text("alternate-exchange");
@@ -75,7 +79,7 @@ public record Authorization(
         }
     }
 
-    /** Lets the user bind, unbind, and see bindings. */
+    /** Checks that the user may add, remove or see this binding. */
     public void requireBinding(String source, DestinationKind kind, String destination, String key) {
         require(Operation.WRITE, kind == DestinationKind.QUEUE ? "queue" : "exchange", destination);
         requireExchange(Operation.READ, source);
@@ -90,7 +94,7 @@ public record Authorization(
         return user == null || !user.restrictsTopics(vhost.name(), exchange);
     }
 
-    /** Lets the user do this with this routing key. */
+    /** Checks the user's topic permissions for a routing key. */
     public void requireTopic(ExchangeRecord exchange, Operation operation, String key) {
         if (user != null && exchange.isTopic() && !user.allowsTopic(vhost.name(), exchange.name(), operation, key)) {
             throw new AmqpException(
@@ -100,7 +104,7 @@ public record Authorization(
         }
     }
 
-    /** Lets the user publish with all routing keys that a message has. */
+    /** Checks the user's topic permissions for all routing keys of a message. */
     public void requireTopics(ExchangeRecord exchange, Message message) {
         requireTopic(exchange, Operation.WRITE, message.routingKeyText());
         for (byte[] copy : VirtualHost.copies(message)) {
@@ -108,12 +112,12 @@ public record Authorization(
         }
     }
 
-    /** Whether it depends on routing keys what the user may do with an exchange. */
+    /** Whether topic permissions restrict the user on this exchange. */
     public boolean isBoundByTopics(ExchangeRecord exchange) {
         return exchange.isTopic() && !hasNoTopics(exchange.name());
     }
 
-    /** Lets nobody publish to an exchange that only others may feed. */
+    /** Refuses a publish to an internal exchange. */
     public static void requirePublishable(ExchangeRecord exchange) {
         if (exchange.internal()) {
             throw new AmqpException(ReplyCode.ACCESS_REFUSED, "cannot publish to internal " + exchange);

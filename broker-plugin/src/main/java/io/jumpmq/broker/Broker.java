@@ -63,7 +63,7 @@ public final class Broker {
         this(incarnation, loops, catalogLoop, types, memory, log, store, QueuePlacement.HERE);
     }
 
-    /** One whose queues may run elsewhere. */
+    /** Creates a broker whose queues may run on other nodes. */
     public Broker(
             Incarnation incarnation,
             List<Loop> loops,
@@ -124,7 +124,7 @@ public final class Broker {
         return commands.catalog();
     }
 
-    /** Changes the catalog. */
+    /** The actor that changes the catalog. */
     public CatalogActor commands() {
         return commands;
     }
@@ -149,7 +149,7 @@ public final class Broker {
         return backpressure;
     }
 
-    /** What counts against the limits of users and virtual hosts. */
+    /** The connections and channels that count against the limits of users and virtual hosts. */
     public ClusterLoad clusterLoad() {
         return clusterLoad;
     }
@@ -169,7 +169,7 @@ public final class Broker {
         return routers;
     }
 
-    /** Makes this broker a router, or a node that serves routers. Before clients connect. */
+    /** Makes this broker a router, or a node that serves routers. Call it before clients connect. */
     public void attach(Routers newRouters) {
         routers = newRouters;
     }
@@ -193,7 +193,10 @@ public final class Broker {
         listeners.forEach(listener -> listener.consuming(queue, arguments, autoAck));
     }
 
-    /** Sets the format of the firehose's copies, for not every format can hold their headers. Before clients connect. */
+    /**
+     * Sets the format of the firehose's copies, since not every format can hold their headers. Call it before clients
+     * connect.
+     */
     public void traceIn(MessageFormat format) {
         traceFormat = format;
     }

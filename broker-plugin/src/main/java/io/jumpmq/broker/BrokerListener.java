@@ -4,9 +4,9 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.value.FieldTable;
 
-/** Follows the catalog, on the catalog's loop, and this node's consumers. */
+/** Is notified of catalog changes, on the catalog's loop, and of new consumers on this node. */
 public interface BrokerListener {
-    /** Follows each change of the catalog. */
+    /** Called after each change of the catalog. */
     default void applied(Change change) {}
 
     /** A client of this node asks to consume. Called on its connection's loop. */
@@ -15,9 +15,9 @@ public interface BrokerListener {
     /** A queue was declared, on any node. */
     default void queueDeclared(QueueRecord queue) {}
 
-    /** Nobody may stay connected to this virtual host. */
+    /** A virtual host was deleted, so its connections must close. */
     default void vhostDeleted(String vhost) {}
 
-    /** This user may not stay connected. */
+    /** A user was deleted, so that user's connections must close. */
     default void userDeleted(String user) {}
 }

@@ -8,7 +8,7 @@ import io.jumpmq.security.User;
 import io.jumpmq.security.UserLimits;
 import java.util.Map;
 
-/** The connections, channels and alarms of this node and of the others: limits apply to the cluster's totals. Any thread. */
+/** The connections, channels and alarms of all nodes, since limits apply to the cluster's totals. Thread-safe. */
 public final class ClusterLoad {
     private final Catalog catalog;
     private final Backpressure backpressure;

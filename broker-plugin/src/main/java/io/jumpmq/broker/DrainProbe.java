@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * Finds out when a queue has finished all messages that were routed to it before a ring changed. Any thread. A future
- * fails with {@link QueueUnreachableException} if the queue does not answer.
+ * Finds out when a queue has finished all messages that were routed to it before a ring changed. It is thread-safe. A
+ * future fails with {@link QueueUnreachableException} if the queue does not answer.
  */
 public final class DrainProbe {
     private final Broker broker;
@@ -22,7 +22,10 @@ public final class DrainProbe {
         this.broker = broker;
     }
 
-    /** A position above all messages that this node has routed to the queue: each loop sends a {@link QueuePort#mark}. */
+    /**
+     * Returns a queue position above all messages that this node has routed to the queue. For that, each loop sends a
+     * {@link QueuePort#mark}.
+     */
     public CompletableFuture<Long> mark(QueueRecord queue) {
         CompletableFuture<Long> highest = CompletableFuture.completedFuture(0L);
         for (Loop loop : broker.loops()) {
@@ -31,7 +34,7 @@ public final class DrainProbe {
         return highest;
     }
 
-    /** What is left in a queue that this node leads. */
+    /** Returns the unfinished messages of a queue that this node leads. */
     public CompletableFuture<Remainder> remainder(QueueRecord queue) {
         QueueLeader leader = broker.queues().localQueue(queue.site().id());
         return leader == null

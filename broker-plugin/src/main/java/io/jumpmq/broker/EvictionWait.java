@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
  * refused declaration as fatal.
  */
 public final class EvictionWait {
-    /** As long as clients wait for a quorum queue, and longer than an eviction takes by default. */
+    /**
+     * Equal to the time that clients wait for a quorum queue's leader, and longer than an eviction takes by default.
+     */
     private static final long TIMEOUT_MILLIS = 30_000;
 
     private static final long POLL_MILLIS = 100;

@@ -43,10 +43,12 @@ public final class ExchangeTarget implements Transfer.Target {
     private @Nullable Delivery blocked;
 
     /**
+     * Creates a target that publishes as the firehose's user.
+     *
      * @param firehose names the broker, loop, virtual host and user
      * @param pacing null for a short batch, which must not wait for credit or an alarm
      * @param isCopy whether the messages come from this cluster, so that deduplication must not discard them
-     * @param prepare gives the message to publish, with its exchange; it throws an {@link AmqpException} to forbid that
+     * @param prepare returns the message to publish, with its exchange, or throws an {@link AmqpException} to refuse it
      */
     public ExchangeTarget(
             Firehose firehose, @Nullable Pacing pacing, boolean isCopy, Function<Delivery, Message> prepare) {

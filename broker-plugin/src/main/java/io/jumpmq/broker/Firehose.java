@@ -21,11 +21,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells what goes through a traced virtual host, as RabbitMQ's firehose: a copy of each message published and delivered goes to
- * the exchange {@code amq.rabbitmq.trace}, with headers that say what happened to it.
+ * Traces a virtual host like RabbitMQ's firehose: a copy of each published and each delivered message goes to the
+ * exchange {@code amq.rabbitmq.trace}, with headers that describe the event.
  *
- * @param from the loop that tells
- * @param connection the name of the connection that publishes, or is delivered to
+ * @param from the calling loop
+ * @param connection the name of the connection that publishes or receives the message
  */
 public record Firehose(Broker broker, Loop from, VirtualHost vhost, String connection, int channel, String user) {
     /** Traces are dropped while a loop has sent this much to their queue without a credit grant. */
@@ -33,14 +33,14 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
 
     private static final String EXCHANGE = "amq.rabbitmq.trace";
 
-    /** A message was published, and goes to these queues. */
+    /** Traces a publish that was routed to these queues. */
     public void published(Message message, List<String> queues) {
         Map<String, @Nullable Object> headers = headers(message);
         headers.put("routed_queues", queues);
         tell("publish." + message.exchange(), message, headers);
     }
 
-    /** A message was delivered, or fetched. */
+    /** Traces a delivery to a consumer or to {@code basic.get}. */
     public void delivered(QueueRecord queue, Message message, boolean redelivered) {
         Map<String, @Nullable Object> headers = headers(message);
         headers.put("redelivered", redelivered ? 1 : 0);
@@ -64,7 +64,7 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
         return headers;
     }
 
-    /** Only those that are set; BCC is for nobody's eyes. */
+    /** Returns the properties that are set, without the confidential BCC header. */
     private static Map<String, @Nullable Object> properties(MessageProperties properties) {
         FieldTable headers = properties.headers();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -90,7 +90,10 @@ public record Firehose(Broker broker, Loop from, VirtualHost vhost, String conne
         return map;
     }
 
-    /** What is said of the firehose itself is not told again; nor anything to a node that can take no more, for nobody would wait for it. */
+    /**
+     * Publishes a trace. It skips the firehose's own messages, and queues on overloaded nodes, because backpressure
+     * cannot slow a trace.
+     */
     private void tell(String key, Message about, Map<String, @Nullable Object> headers) {
         ExchangeRecord exchange = vhost.exchange(EXCHANGE);
         if (exchange == null || about.exchange().equals(EXCHANGE)) {

@@ -5,12 +5,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a node has that counts in all of its cluster: for limits, and for whoever asks after alarms.
+ * What a node reports to the other nodes for cluster-wide limits and alarms.
  *
- * @param alarms why publishers to its queues have to wait for longer
- * @param vhostConnections how many connections there are to each virtual host that has a limit of them
- * @param userConnections how many connections each user has who has a limit of them
- * @param userChannels how many channels each user has who has a limit of them
+ * @param alarms the node's alarms, which block publishers to its queues
+ * @param vhostConnections the connections to each virtual host that has a connection limit
+ * @param userConnections the connections of each user who has a connection limit
+ * @param userChannels the channels of each user who has a channel limit
  */
 public record Load(
         Set<Congestion> alarms,

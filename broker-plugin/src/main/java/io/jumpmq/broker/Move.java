@@ -12,12 +12,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that go from a queue to an exchange, in their order.
+ * A request to move messages in order from a queue to an exchange.
  *
- * @param key the routing key that they get; null: each keeps its own
- * @param count the most that go
- * @param user who moves them
- * @param objection why one of them must not go; null: it may
+ * @param key the new routing key, or null to keep that of each message
+ * @param count the maximum number of messages
+ * @param user the user who moves them
+ * @param objection returns why a message must not be moved, or null if it may
  */
 public record Move(
         VirtualHost vhost,
@@ -28,13 +28,13 @@ public record Move(
         Function<Message, @Nullable String> objection) {
 
     /**
-     * What came of it.
+     * The result of a move.
      *
-     * @param stopped why the next message has stayed where it was; null: as many have gone as there were, or as were to
+     * @param stopped why the next message was not moved; null if the queue ran empty or the count was reached
      */
     public record Outcome(int moved, @Nullable String stopped) {}
 
-    /** A message as it is published. Throws an {@link AmqpException} if there is an objection to it. */
+    /** Returns the message to publish, or throws an {@link AmqpException} if it must not be moved. */
     Message published(Message message) {
         Message published = new Message(
                 exchange.name(),

@@ -33,8 +33,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A channel without a connection: what operators publish and fetch by hand. It runs on the catalog's loop; any thread
- * may call.
+ * A channel without a connection, through which the management API publishes and fetches messages. It runs on the
+ * catalog's loop, and any thread may call it.
  */
 public final class OperatorChannel {
     private static final String NAME = "management";
@@ -43,7 +43,6 @@ public final class OperatorChannel {
     private final Loop ownerLoop;
     private final ChannelCounters counters;
 
-    /** The channel of a broker. */
     public OperatorChannel(Broker broker) {
         this.broker = broker;
         this.ownerLoop = broker.loops().get(0);
@@ -51,9 +50,9 @@ public final class OperatorChannel {
     }
 
     /**
-     * A message that was fetched.
+     * A fetched message.
      *
-     * @param left how many were ready behind it
+     * @param left the number of ready messages behind it
      */
     public record Got(Message message, boolean redelivered, int left) {
         public Got {
@@ -62,9 +61,9 @@ public final class OperatorChannel {
     }
 
     /**
-     * Publishes a user's message. Completed when every queue has it or has refused it: with whether there was one;
-     * exceptionally with a {@link QueueUnreachableException} when one cannot be reached, with an {@link AlarmException} when the node
-     * of one has an alarm, and with an {@link AmqpException} when one is full.
+     * Publishes a user's message. The future completes when every queue has answered, with whether the message was
+     * routed. It fails with a {@link QueueUnreachableException} if a queue cannot be reached, with an {@link
+     * AlarmException} if a queue's node has an alarm, and with an {@link AmqpException} if a queue is full.
      */
     public CompletableFuture<Boolean> publish(
             VirtualHost vhost, ExchangeRecord exchange, Message message, String user) {
@@ -143,8 +142,8 @@ public final class OperatorChannel {
     }
 
     /**
-     * Moves messages. Each is acknowledged when all queues that it goes to have it, so that none is lost whatever happens; the
-     * first that cannot go returns to its place and ends it.
+     * Moves messages. Each is acknowledged only when all its target queues have confirmed it, so none can be lost. The
+     * first message that fails returns to its position and ends the move.
      */
     public CompletableFuture<Move.Outcome> move(QueueRecord queue, Move move) {
         CompletableFuture<Move.Outcome> done = new CompletableFuture<>();
@@ -187,12 +186,12 @@ public final class OperatorChannel {
         }
     }
 
-    /** Completes once a queue has done what it was told. */
+    /** Completes the future once the queue has processed the settlements that were sent to it. */
     private <R> void end(Source queue, R result, CompletableFuture<R> done) {
         queue.port.stat(ownerLoop, stat -> done.complete(result));
     }
 
-    /** A queue where it is when the first message is fetched: there all of them are settled. */
+    /** A queue and the port from which the first message was fetched. All settlements go to that port. */
     private record Source(QueueRecord record, QueuePort port) {
         Source(QueueRecord record) {
             this(record, record.port());
@@ -203,12 +202,12 @@ public final class OperatorChannel {
         }
     }
 
-    /** Receives what was fetched. */
+    /** Receives the result of a fetch. */
     private interface Fetch {
         void received(Fetched fetched);
     }
 
-    /** Fetches a message, or lets the caller know that the queue cannot be reached. */
+    /** Fetches a message, or fails the future if the queue cannot be reached. */
     private void fetch(Source queue, CompletableFuture<?> done, Fetch then) {
         queue.port.get(ownerLoop, false, reply -> {
             if (reply instanceof Answered<Fetched> answered) {
@@ -227,21 +226,21 @@ public final class OperatorChannel {
         return new Firehose(broker, ownerLoop, vhost, NAME, 1, user);
     }
 
-    /** Fetches up to {@code count} messages for a user, which are known to be few and small, and settles them. */
+    /** Fetches and settles up to {@code count} messages. The caller must know that they are few and small. */
     public CompletableFuture<List<Got>> get(
             VirtualHost vhost, QueueRecord queue, int count, Settlement how, String user) {
         return hold(vhost, queue, count, Long.MAX_VALUE, user)
                 .thenCompose(held -> held.settle(how).thenApply(done -> held.messages()));
     }
 
-    /** Fetches up to {@code count} messages for a user, and no more once they take {@code maxBytes}. They are to be settled. */
+    /** Fetches up to {@code count} messages, and stops early at {@code maxBytes}. The caller must settle them. */
     public CompletableFuture<Held> hold(VirtualHost vhost, QueueRecord queue, int count, long maxBytes, String user) {
         CompletableFuture<Held> done = new CompletableFuture<>();
         onOwnerLoop(done, () -> new Held(new Source(queue), firehose(vhost, user)).fetchMore(count, maxBytes, done));
         return done;
     }
 
-    /** Messages that were fetched together, and for whose settlement their queue waits. */
+    /** Messages that were fetched together and are not yet settled. */
     public final class Held {
         private final Source queue;
         private final Firehose firehose;
@@ -278,7 +277,7 @@ public final class OperatorChannel {
             return List.copyOf(messages);
         }
 
-        /** Settles all of them. Completed when the queue has. */
+        /** Settles all messages. The future completes when the queue has processed that. */
         public CompletableFuture<?> settle(Settlement how) {
             CompletableFuture<Settlement> done = new CompletableFuture<>();
             onOwnerLoop(done, () -> {
@@ -295,7 +294,7 @@ public final class OperatorChannel {
         }
     }
 
-    /** Drops all messages of a queue: {@link QueuePort#purge}. Completed with how many they were. */
+    /** Purges a queue through {@link QueuePort#purge}, and returns the number of messages dropped. */
     public CompletableFuture<Integer> purge(QueueRecord queue) {
         CompletableFuture<Integer> done = new CompletableFuture<>();
         onOwnerLoop(
@@ -310,14 +309,14 @@ public final class OperatorChannel {
         return done;
     }
 
-    /** Deletes a queue: {@link QueueDeleter}. Completed with how many messages were ready in it. */
+    /** Deletes a queue through {@link QueueDeleter}, and returns the number of ready messages that it had. */
     public CompletableFuture<Integer> delete(QueueRecord queue, DeleteRequest request) {
         CompletableFuture<QueueDeleter.Reply> done = new CompletableFuture<>();
         onOwnerLoop(done, () -> QueueDeleter.delete(broker, ownerLoop, queue, request, done::complete));
         return done.thenApply(QueueDeleter.Reply::orThrow);
     }
 
-    /** How queues stand, by their ids; those are left out that cannot be reached. */
+    /** Returns the statistics of queues by id. Unreachable queues are omitted. */
     public CompletableFuture<Map<Long, QueueStat>> stat(List<QueueRecord> queues) {
         CompletableFuture<Map<Long, QueueStat>> done = new CompletableFuture<>();
         Map<Long, QueueStat> stats = new HashMap<>();

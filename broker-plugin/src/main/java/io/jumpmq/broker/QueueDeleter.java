@@ -19,9 +19,9 @@ public final class QueueDeleter {
     /** The answer for the client. */
     public interface Reply {
         /**
-         * How many messages were ready in the deleted queue.
+         * Returns the number of ready messages that the deleted queue had.
          *
-         * @throws AmqpException when it was not deleted, or may not have been
+         * @throws AmqpException if the queue was not deleted, or the outcome is unknown
          */
         int orThrow();
     }

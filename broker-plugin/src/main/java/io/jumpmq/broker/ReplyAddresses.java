@@ -17,25 +17,30 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits for direct replies: names that look like queues' and lead to one channel each, with no queue between. They end with the node of that
- * channel, so that replies find it from every other.
+ * The addresses of channels that wait for direct replies. An address looks like a queue name, but leads straight to one
+ * channel. It ends with the id of that channel's node, so that every node can forward replies to it.
  *
  * @see <a href="https://www.rabbitmq.com/docs/direct-reply-to">RabbitMQ's direct reply-to</a>
  */
 public final class ReplyAddresses implements CreditSource {
-    /** What a client consumes from, and gives as reply-to; it is replaced by an address of its own. */
+    /**
+     * The name that a client consumes from and sets as reply-to. The broker replaces it with the channel's own address.
+     */
     public static final String PSEUDO_QUEUE = "amq.rabbitmq.reply-to";
 
     private static final String PREFIX = PSEUDO_QUEUE + ".";
 
-    /** The way to the channels of other nodes. */
+    /** Reaches the channels of other nodes. */
     interface Elsewhere {
         boolean isMember(NodeId node);
 
-        /** Brings a reply to a member, if that can be reached. On {@code from}. */
+        /** Sends a reply to another node, if that node is reachable. Call it on {@code from}. */
         void deliver(Loop from, NodeId node, Message message);
 
-        /** Asks a member whether somebody waits at an address; nobody does on one that cannot be reached. On {@code from}. */
+        /**
+         * Asks another node whether an address is open. The answer is false if that node is unreachable. Call it on
+         * {@code from}.
+         */
         void ask(Loop from, NodeId node, String address, Receiver<Boolean> answer);
     }
 
@@ -55,9 +60,9 @@ public final class ReplyAddresses implements CreditSource {
     }
 
     /**
-     * Opens an address. Any loop.
+     * Opens an address, from any loop.
      *
-     * @param token nobody's, and not to be guessed
+     * @param token a unique token that cannot be guessed
      */
     public String open(String token, Loop loop, Receiver<Message> replies) {
         String address = PREFIX + token + "." + self;
@@ -65,17 +70,17 @@ public final class ReplyAddresses implements CreditSource {
         return address;
     }
 
-    /** Closes an address; replies that are under way are lost. Any loop. */
+    /** Closes an address, from any loop. Replies in flight are lost. */
     public void close(String address) {
         requesters.remove(address);
     }
 
-    /** Whether somebody waits there, as far as this node can tell: it takes other nodes' word. Any loop. */
+    /** Whether an address may be open, judged without asking other nodes. Any loop may call it. */
     public boolean isOpen(String address) {
         return requesters.containsKey(address) || memberOf(address) != null;
     }
 
-    /** Finds out whether somebody waits there, on whatever node. On {@code from}, and so is the answer. */
+    /** Finds out whether an address is open, on whichever node it is. The call and the answer run on {@code from}. */
     public void ask(Loop from, String address, Receiver<Boolean> answer) {
         NodeId node = memberOf(address);
         if (node == null) {
@@ -85,7 +90,7 @@ public final class ReplyAddresses implements CreditSource {
         }
     }
 
-    /** The other node that an address is of; null: it is none's. */
+    /** Returns the other node that owns an address, or null. */
     private @Nullable NodeId memberOf(String address) {
         if (!address.startsWith(PREFIX)) {
             return null;
@@ -94,7 +99,7 @@ public final class ReplyAddresses implements CreditSource {
             NodeId node = new NodeId(UUID.fromString(address.substring(address.lastIndexOf('.') + 1)));
             return !node.equals(self) && elsewhere.isMember(node) ? node : null;
         } catch (IllegalArgumentException e) {
-            return null; // A client has made it up.
+            return null; // The client sent an address that no broker generated.
         }
     }
 
@@ -103,7 +108,10 @@ public final class ReplyAddresses implements CreditSource {
         return name.equals(PSEUDO_QUEUE) || name.startsWith(PREFIX);
     }
 
-    /** Sends a message published to the default exchange to whoever waits at its key, on whatever node, if anybody does. */
+    /**
+     * Sends a message of the default exchange to the reply address in its routing key, if that address is open on any
+     * node.
+     */
     public void deliver(Loop from, Message message) {
         if (!deliverHere(from, message)) {
             NodeId node = memberOf(message.routingKeyText());

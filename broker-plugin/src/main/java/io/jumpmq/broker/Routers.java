@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The routers of the cluster, as a node or one of them sees them. The defaults are those of a single node. Any thread. */
+/** The cluster's routers, as seen from a node or a router. The default methods describe a single node. Thread-safe. */
 public interface Routers {
     Routers NONE = new Routers() {};
 
@@ -31,7 +31,7 @@ public interface Routers {
         return false;
     }
 
-    /** All routers by name. It asks the nodes, and never fails. */
+    /** Asks the nodes for all routers, and returns them by name. The future never fails. */
     default CompletableFuture<List<RouterState>> list() {
         return CompletableFuture.completedFuture(List.of());
     }
@@ -41,7 +41,7 @@ public interface Routers {
         return List.of();
     }
 
-    /** Null if the catalog's loop is too busy to answer. */
+    /** Returns the gossip statistics, or null if the catalog's loop is too busy to answer. */
     default @Nullable Figures figures() {
         return new Figures(Map.of(), 0, Map.of());
     }
@@ -51,7 +51,7 @@ public interface Routers {
         return null;
     }
 
-    /** On a node: no route has changed after this entry of the log. */
+    /** On a node, the index of the last catalog entry that changed a route. */
     default long routeIndex() {
         return 0;
     }
@@ -61,7 +61,7 @@ public interface Routers {
         return 0;
     }
 
-    /** Why this router can forward no more for now. Never on a node. */
+    /** Why this router cannot forward more messages for now. A node is never congested in this way. */
     default Congestion congestion() {
         return Congestion.NONE;
     }

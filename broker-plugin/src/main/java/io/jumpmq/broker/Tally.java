@@ -7,12 +7,12 @@ import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-/** How many there are of something, by name, none of them beyond its limit, which the other nodes' count against, too. Any thread. */
+/** Counts by name, each with a limit that applies to the sum of all nodes. Thread-safe. */
 public final class Tally {
     private final Map<String, Integer> counts = new ConcurrentHashMap<>();
     private volatile Map<String, Integer> elsewhere = Map.of();
 
-    /** One more, unless there are as many as may be. Returns whether it was counted: {@link #subtract} then, once. */
+    /** Adds one unless the limit is reached. If it returns true, the caller must later call {@link #subtract} once. */
     public boolean add(String name, OptionalInt max) {
         int count = counts.merge(name, 1, Integer::sum);
         if (max.isPresent() && count + elsewhere.getOrDefault(name, 0) > max.getAsInt()) {
@@ -22,19 +22,18 @@ public final class Tally {
         return true;
     }
 
-    /** So many less. */
     public void subtract(String name, int fewer) {
         counts.computeIfPresent(name, (unused, count) -> count == fewer ? null : count - fewer);
     }
 
-    /** Those of this node. */
+    /** The counts of this node. */
     Map<String, Integer> counts(Predicate<String> wanted) {
         Map<String, Integer> some = new HashMap<>(counts);
         some.keySet().removeIf(wanted.negate());
         return some;
     }
 
-    /** Those of other nodes, as far as they have told. */
+    /** Replaces the counts that other nodes have reported. */
     void countElsewhere(List<Map<String, Integer>> nodes) {
         Map<String, Integer> sums = new HashMap<>();
         nodes.forEach(node -> node.forEach((name, count) -> sums.merge(name, count, Integer::sum)));

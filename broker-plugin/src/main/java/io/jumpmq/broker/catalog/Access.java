@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The users and what they may do where. The catalog's loop changes them; any thread reads. */
+/** The users and their permissions. The catalog's loop changes them, and any thread may read them. */
 public final class Access {
     private final Map<String, User> users = new ConcurrentHashMap<>();
 
@@ -90,7 +90,7 @@ public final class Access {
                 : List.of(new Change.UserLimitsSet(set.user(), set.limits()));
     }
 
-    /** A virtual host goes, and with it what anybody may do there. */
+    /** Removes all permissions in a deleted virtual host. */
     public List<Change> forgetVhost(String vhost) {
         List<Change> changes = new ArrayList<>();
         for (User user : inOrder()) {
@@ -102,7 +102,7 @@ public final class Access {
         return changes;
     }
 
-    /** In the order of their names: the same on every node. */
+    /** Returns the users sorted by name, so that the order is the same on every node. */
     private List<User> inOrder() {
         return users.values().stream().sorted(Comparator.comparing(User::name)).toList();
     }
@@ -115,7 +115,9 @@ public final class Access {
         return user;
     }
 
-    /** Users, then what they may do; permissions need no virtual host to be there. */
+    /**
+     * Returns the users, followed by their permissions. Permissions can be applied before their virtual host exists.
+     */
     List<Change> snapshot() {
         List<Change> all = new ArrayList<>();
         for (User user : inOrder()) {

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Compares the rings of a catalog with those of another node that has applied the same log: notes what they are at some of its entries,
- * and keeps what both last had in common. States never change, so that to keep one costs nothing. On the catalog's loop.
+ * Detects rings that differ between nodes that have applied the same log. It records the rings at some log indexes, and
+ * keeps the last state on which two nodes agreed. Ring states are immutable, so keeping one is cheap. It runs on the
+ * catalog's loop.
  */
 public final class AgreedRings {
     private static final long MIX = 0x9E3779B97F4A7C15L;
@@ -22,7 +23,7 @@ public final class AgreedRings {
 
     private final Catalog catalog;
 
-    /** By the entries after which they were taken. */
+    /** The recorded rings by log index. */
     private final TreeMap<Long, Note> notes = new TreeMap<>();
 
     private Map<ExchangeRecord, Digested> last = Map.of();
@@ -32,7 +33,7 @@ public final class AgreedRings {
         this.catalog = catalog;
     }
 
-    /** Notes what all rings are now, and answers with a digest of them: their names, epochs, and whose each bucket is. */
+    /** Records the current rings, and returns a digest of their names, epochs and bucket owners. */
     public long note(long index) {
         Map<ExchangeRecord, Digested> rings = new LinkedHashMap<>();
         long digest = 0;
@@ -51,7 +52,7 @@ public final class AgreedRings {
         return digest;
     }
 
-    /** To read a large ring takes a while; most of them are as they were. */
+    /** Reuses the digest of an unchanged ring, since hashing a large ring is slow. */
     private Digested digested(ExchangeRecord exchange, RingState<RingMember> state) {
         Digested known = last.get(exchange);
         return known != null && known.state.equals(state) ? known : new Digested(state, Rings.digest(state));
@@ -83,7 +84,10 @@ public final class AgreedRings {
         return true;
     }
 
-    /** The changes that make rings what they were when both nodes last agreed; without those whose destinations are gone. */
+    /**
+     * Returns the changes that restore the rings to the last agreed state. It skips rings whose destinations were
+     * deleted.
+     */
     public List<Change> restore() {
         List<Change> changes = new ArrayList<>();
         agreed.forEach((exchange, ring) -> {

@@ -24,7 +24,7 @@ final class ArgumentReader {
         this.names = names;
     }
 
-    /** The queue, as errors name it. */
+    /** The queue's description in error messages. */
     String queue() {
         return "queue '" + declared.name() + "' in vhost '" + declared.vhost() + "'";
     }

@@ -25,14 +25,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all nodes of a cluster agree on about it, and how far this one has followed their log. A node on its own has none of it. The
- * catalog's loop changes it; any thread may read, but for what requests came to and for evictions.
+ * The cluster's replicated state, and the log index that this node has applied. It is empty on a standalone node. The
+ * catalog's loop changes it. Any thread may read it, except for request results and evictions.
  */
 public final class ClusterRecord {
-    /** Those with a vote, and those that the engine lets learn beside them. */
+    /** The limit for voting members and non-voting learners together. */
     public static final int MAX_MEMBERS = 7;
 
-    /** The newest rules of deciding that this software knows. Other rules are followed only when all members know them. */
+    /**
+     * The highest catalog version that this software supports. A version's rules apply only when all members support
+     * it.
+     */
     public static final int CATALOG_VERSION = 6;
 
     /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
@@ -82,12 +85,12 @@ public final class ClusterRecord {
     private volatile int version = 1;
     private volatile long appliedIndex;
 
-    /** How the cluster came to be; null: the node is on its own. */
+    /** The record of the cluster's founding; null on a standalone node. */
     public Change.@Nullable ClusterFounded founded() {
         return founded;
     }
 
-    /** How this node's catalog has parted from the cluster's; null: it has not. */
+    /** Why this node's catalog differs from the cluster's; null if it does not. */
     public Change.@Nullable Diverged diverged() {
         return diverged;
     }
@@ -108,7 +111,7 @@ public final class ClusterRecord {
         return put == null ? null : put.member();
     }
 
-    /** The newest rules that a member's software knows; 0: it is no member. */
+    /** The highest catalog version that a member supports; 0 if the node is not a member. */
     public int versionOf(NodeId node) {
         Change.MemberPut put = members.get(node);
         return put == null ? 0 : put.catalogVersion();
@@ -119,12 +122,12 @@ public final class ClusterRecord {
         return tags.getOrDefault(node, NodeTags.NONE);
     }
 
-    /** Whether a node belonged to the cluster, and does no more: it has left, or was forgotten. */
+    /** Whether a node is no longer a member, because it has left or was forgotten. */
     public boolean hasLost(NodeId node) {
         return founded != null && !members.containsKey(node);
     }
 
-    /** The rules of deciding that are followed. */
+    /** The catalog version whose rules are in effect. */
     public int version() {
         return version;
     }
@@ -139,17 +142,17 @@ public final class ClusterRecord {
         return availability;
     }
 
-    /** None before {@link #REPLICATION}. */
+    /** The recent elections of the catalog's leader; none before {@link #REPLICATION}. */
     public Elections elections() {
         return elections;
     }
 
-    /** The cluster's log is applied up to here; 0: there is none. */
+    /** The index of the last applied entry of the cluster's log; 0 if there is none. */
     public long appliedIndex() {
         return appliedIndex;
     }
 
-    /** Whether a request has been decided, and is not to be decided again. On the catalog's loop. */
+    /** Whether a request has a result already, and must not be executed again. Call it on the catalog's loop. */
     public boolean isDecided(Incarnation origin, long number) {
         RequestWindow window = windows.get(origin);
         return window != null && window.isDecided(number);
@@ -166,12 +169,11 @@ public final class ClusterRecord {
         return Collections.unmodifiableSet(evicted.getOrDefault(node, Set.of()));
     }
 
-    /** The changes that make a node's catalog the one of a new cluster, whose first member it is. */
+    /** Returns the changes that turn this node's catalog into that of a new cluster with one member. */
     public static List<Change> founding(UUID cluster, Member first) {
         return List.of(new Change.ClusterFounded(cluster, first.id()), new Change.MemberPut(first, CATALOG_VERSION));
     }
 
-    // What is decided.
 
     /** Admits a node, and raises the version as far as all members know it, but not above {@code ceiling}. */
     public List<Change> admit(Command.AdmitMember command, int ceiling) {
@@ -203,7 +205,10 @@ public final class ClusterRecord {
         return put.equals(members.get(member.id())) && !isDue ? List.of() : raising(put, known);
     }
 
-    /** Whether all members know replication, and it has not begun. A founder on its own still admits older nodes. */
+    /**
+     * Whether all members support replication, but it has not begun. A founder without other members still admits older
+     * nodes.
+     */
     boolean awaitsOnlyMoves() {
         return version == NODE_LIFECYCLE && allKnow(REPLICATION);
     }
@@ -236,7 +241,7 @@ public final class ClusterRecord {
                 .mapToInt(Change.MemberPut::catalogVersion);
     }
 
-    /** A change of members, after which all of them know the rules of version {@code known}. */
+    /** Returns a membership change, followed by a raise of the catalog version to {@code known} if that is higher. */
     private List<Change> raising(Change change, int known) {
         return known > version ? List.of(change, new Change.CatalogVersionRaised(known)) : List.of(change);
     }
@@ -275,14 +280,14 @@ public final class ClusterRecord {
         }
     }
 
-    /** Lets the members of a cluster pass, and everybody where there is none. */
+    /** Refuses a node that is not a member. A standalone node refuses none. */
     public void requireMember(NodeId node) {
         if (hasLost(node)) {
             throw new AmqpException(ReplyCode.NOT_FOUND, "node " + node + " is not a member of the cluster");
         }
     }
 
-    // What is applied.
+    // The methods from here on are called while a change is applied.
 
     void found(Change.ClusterFounded change) {
         founded = change;
@@ -346,7 +351,7 @@ public final class ClusterRecord {
         evicted.keySet().removeIf(its -> its.endedBefore(now));
     }
 
-    /** The changes that lead to it; nothing for a node on its own. */
+    /** Returns the changes that recreate this state; none on a standalone node. */
     List<Change> snapshot() {
         Change.ClusterFounded cluster = founded;
         if (cluster == null) {

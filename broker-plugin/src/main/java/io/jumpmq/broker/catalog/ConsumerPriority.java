@@ -9,9 +9,9 @@ public final class ConsumerPriority {
     private ConsumerPriority() {}
 
     /**
-     * The priority that these arguments ask for; 0 when they do not.
+     * Returns the priority in these arguments, or 0 if they have none.
      *
-     * @throws AmqpException when it is no integer
+     * @throws AmqpException if it is not an integer
      */
     public static int of(FieldTable arguments, QueueRecord queue) {
         Object priority = arguments.get("x-priority");

@@ -5,7 +5,7 @@ import io.jumpmq.value.ReplyCode;
 
 /** The rules for virtual hosts that are protected from deletion. Older nodes cannot read the protection. */
 public final class DeletionProtection {
-    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has it. */
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has deletion protection. */
     private static final int VERSION = 5;
 
     private DeletionProtection() {}

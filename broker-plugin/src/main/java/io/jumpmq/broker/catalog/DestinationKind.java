@@ -2,12 +2,12 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.plugin.Destination;
 
-/** What a binding can lead to. */
+/** The kind of a binding's destination. */
 public enum DestinationKind {
     QUEUE,
     EXCHANGE;
 
-    /** What a destination is, or was. */
+    /** Returns the kind of a destination, even of a deleted one. */
     public static DestinationKind of(Destination destination) {
         return destination.isQueue() ? QUEUE : EXCHANGE;
     }

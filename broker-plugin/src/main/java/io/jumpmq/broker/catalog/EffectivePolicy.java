@@ -8,10 +8,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the policies of a virtual host come to for one queue or exchange: the user's that counts, the operator's that
- * counts, and both together.
+ * The policies that apply to one queue or exchange: the user policy, the operator policy, and their merged definition.
  *
- * @param displaced the other policies that match it
+ * @param displaced the other matching policies, which do not apply
  */
 public record EffectivePolicy(
         @Nullable Policy policy,
@@ -20,7 +19,7 @@ public record EffectivePolicy(
         List<Policy> displaced) {
     public static final EffectivePolicy NONE = new EffectivePolicy(null, null, Map.of(), List.of());
 
-    /** Of the policies that fit, the one of the highest priority; of several such, the one whose name comes first. */
+    /** The matching policy with the highest priority wins. Among equal priorities, the first name wins. */
     static final Comparator<Policy> ORDER =
             Comparator.comparingInt(Policy::priority).reversed().thenComparing(Policy::name);
 
@@ -65,7 +64,7 @@ public record EffectivePolicy(
         return best == null || ORDER.compare(other, best) < 0 ? other : best;
     }
 
-    /** Of two bounds the tighter one counts, of other settings the operator's. */
+    /** For limits, the tighter value wins. For other settings, the operator's value wins. */
     private static Map<String, Object> merged(@Nullable Policy user, @Nullable Policy operator) {
         Map<String, Object> merged = new TreeMap<>();
         if (user != null) {
@@ -83,7 +82,10 @@ public record EffectivePolicy(
         return users instanceof Long a && operators instanceof Long b ? tighter(key, a, b) : operators;
     }
 
-    /** A negative bound is none, as is a bucket prefetch or timeout of 0. Numbers of replicas and minimum delays are lower bounds. */
+    /**
+     * A negative limit means unlimited, as does a bucket prefetch or timeout of 0. Numbers of replicas and minimum
+     * delays are lower bounds.
+     */
     static long tighter(String key, long a, long b) {
         long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || key.equals(RingOrdering.TIMEOUT) ? 1 : 0;
         boolean isFloor = key.equals(GroupSize.POLICY_KEY) || QueueOption.of(key) == QueueOption.RETRY_MIN;

@@ -29,7 +29,7 @@ public final class ElasticArguments {
     private static final String HEADER = "x-hash-header";
     private static final String PROPERTY = "x-hash-property";
 
-    /** All that are read here; each is listed with what it does among the tests. */
+    /** All arguments that this class reads. The tests list the effect of each. */
     static final List<String> NAMES =
             List.of(ELASTIC, BUCKETS, HEADER, PROPERTY, "x-" + BUCKET_PREFETCH, "x-" + MEMBER_GRACE, "x-" + MEMBER_TTL);
 
@@ -73,7 +73,10 @@ public final class ElasticArguments {
         return declare.with(arguments);
     }
 
-    /** A value of the wrong type counts too, so that it is refused instead of giving a plain queue. */
+    /**
+     * Whether the arguments ask for an elastic queue. A value of the wrong type counts too, so that it is refused
+     * instead of giving a plain queue.
+     */
     public static boolean asksForIt(FieldTable arguments) {
         return ElasticType.isNamedIn(arguments)
                 || (arguments.has(ELASTIC) && !Boolean.FALSE.equals(arguments.get(ELASTIC)));
@@ -104,9 +107,9 @@ public final class ElasticArguments {
     }
 
     /**
-     * The rules that an elastic queue's declaration and policies ask for.
+     * Returns the settings from an elastic queue's arguments and policies.
      *
-     * @throws AmqpException PRECONDITION_FAILED when an argument is invalid, or cannot be combined with an elastic queue
+     * @throws AmqpException PRECONDITION_FAILED if an argument is invalid, or cannot be combined with an elastic queue
      */
     static ElasticSettings settings(
             Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An exchange as the catalog knows it. */
+/** An exchange's entry in the catalog. */
 public final class ExchangeRecord implements Destination {
     private final Change.ExchangeDeclared declared;
     private final Router router;
@@ -31,13 +31,13 @@ public final class ExchangeRecord implements Destination {
     private volatile @Nullable RingOrdering ordering;
     private volatile @Nullable QueueRecord holdingQueue;
 
-    /** All bindings from here. For the catalog's loop. */
+    /** The bindings that have this exchange as their source. Only the catalog's loop uses them. */
     public final Set<BindingRecord> bindings = new LinkedHashSet<>();
 
-    /** In an exchange with one binding per destination: which. For the catalog's loop. */
+    /** The binding of each destination, if the exchange allows only one. Only the catalog's loop uses it. */
     final Map<Destination, BindingRecord> current = new LinkedHashMap<>();
 
-    /** The bindings that lead here. For the catalog's loop. */
+    /** The bindings that have this exchange as their destination. Only the catalog's loop uses them. */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>();
 
     ExchangeRecord(Change.ExchangeDeclared declared, Router router, boolean isDelayed) {
@@ -56,7 +56,6 @@ public final class ExchangeRecord implements Destination {
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;
     }
 
-    /** The policies that count for this exchange. */
     public EffectivePolicy policy() {
         return policy;
     }
@@ -105,7 +104,7 @@ public final class ExchangeRecord implements Destination {
         return declared.internal();
     }
 
-    /** The node, and the incarnation of it, that it was declared on. */
+    /** The node, with its incarnation, on which the exchange was declared. */
     public Incarnation home() {
         return declared.home();
     }
@@ -114,17 +113,17 @@ public final class ExchangeRecord implements Destination {
         return declared.arguments();
     }
 
-    /** Where messages go that this exchange routes nowhere; null: they are unroutable. */
+    /** The name of the alternate exchange, or null. */
     public @Nullable String alternate() {
         return alternate;
     }
 
-    /** What was published to it since it is there, or since the broker started. */
+    /** Counts the publishes since the exchange was declared or the broker started. */
     public ExchangeCounters counters() {
         return counters;
     }
 
-    /** Whether permissions may ask for certain routing keys. */
+    /** Whether topic permissions apply to this exchange. */
     public boolean isTopic() {
         return routingType.equals("topic");
     }
@@ -134,7 +133,7 @@ public final class ExchangeRecord implements Destination {
         return isDelayed;
     }
 
-    /** Where its pending messages are; null if it has no such queue. */
+    /** The queue that holds a delayed exchange's pending messages, or null. */
     public @Nullable QueueRecord holdingQueue() {
         return holdingQueue;
     }
@@ -157,7 +156,10 @@ public final class ExchangeRecord implements Destination {
         return router;
     }
 
-    /** Whether its type is missing: until it is there again, at a start, nothing is routed, and what is bound stays so. */
+    /**
+     * Whether the plugin of its type is missing. Until the node starts with that plugin, the exchange routes nothing
+     * and keeps its bindings.
+     */
     public boolean waitsForType() {
         return router instanceof WaitingRouter;
     }
@@ -176,7 +178,7 @@ public final class ExchangeRecord implements Destination {
         }
     }
 
-    /** Whether a destination has one binding at the most, so that a new one takes the place of the one there is. */
+    /** Whether a destination has at most one binding, so that a new binding replaces the existing one. */
     boolean hasOneBindingPerDestination() {
         return hasRing();
     }

@@ -14,22 +14,25 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The exchange types that there are, by name. */
+/** The installed exchange types, by name. */
 public final class ExchangeTypes {
     private final Map<String, ExchangeType> types = new TreeMap<>();
 
     ExchangeTypes(Iterable<ExchangeType> types) {
         types.forEach(type -> this.types.put(type.name(), type));
         this.types.putIfAbsent(
-                DelayedExchange.NAME, new DelayedExchange(this::require)); // An older plugin may provide it.
+                DelayedExchange.NAME, new DelayedExchange(this::require)); // An older plugin may provide this type.
     }
 
-    /** All of them, by name. */
+    /** All types, sorted by name. */
     Collection<ExchangeType> all() {
         return Collections.unmodifiableCollection(types.values());
     }
 
-    /** The router of an exchange that there is: one that waits when its type is missing. */
+    /**
+     * Creates the router of a declared exchange. If its type is missing, the router is a placeholder that routes
+     * nothing.
+     */
     Router router(Change.ExchangeDeclared declared) {
         ExchangeType type = types.get(declared.type());
         String routing = DelayedExchange.routingType(declared);
@@ -61,9 +64,9 @@ public final class ExchangeTypes {
     }
 
     /**
-     * The type of that name.
+     * Returns the type of that name.
      *
-     * @throws AmqpException COMMAND_INVALID when there is none
+     * @throws AmqpException COMMAND_INVALID if there is none
      */
     public ExchangeType require(String name) {
         ExchangeType type = types.get(name);
@@ -74,7 +77,7 @@ public final class ExchangeTypes {
         return type;
     }
 
-    /** What an exchange's router is made from. */
+    /** The parameters from which an exchange's router is created. */
     public static NewExchange wanted(Change.ExchangeDeclared declared) {
         return new Declaration(declared.vhost(), declared.name(), declared.arguments());
     }

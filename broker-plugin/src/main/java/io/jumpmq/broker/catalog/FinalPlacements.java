@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where each queue ends up in a run of changes: a decision, a recovery or an installed snapshot. The observer hears only of that, since
- * a node that acted on an earlier placement would lead a queue for a moment which it only follows.
+ * The last placement of each queue in a list of changes from a decision, a recovery or an installed snapshot. The
+ * observer is told only that one. Otherwise a node might briefly lead a queue that it should only follow.
  */
 final class FinalPlacements {
     /** For each declaration and placement, the last placement of the same queue. */

@@ -26,7 +26,7 @@ public final class IgnoredSettings {
     private static final String QUEUES_ONLY = "it applies only to queues";
     private static final String EXCHANGES_ONLY = "it applies only to exchanges";
 
-    /** Policy keys, and arguments without their prefix. */
+    /** The keys that only quorum queues use, without the prefix {@code x-}. */
     private static final Set<String> QUORUM_ONLY =
             Set.of(STRATEGY, GroupSize.POLICY_KEY, withoutPrefix(GroupSize.TARGET), PlacementTag.POLICY_KEY);
 
@@ -50,7 +50,7 @@ public final class IgnoredSettings {
                     Stream.of("x-priority", ConsumerTimeout.ARGUMENT), ConsumerMember.NAMES.stream())
             .collect(Collectors.toUnmodifiableSet());
 
-    /** A plugin's type may read any argument, so only these are judged. */
+    /** A plugin's type may read any argument, so only the arguments of these types are checked. */
     private static final Set<String> BUILT_IN_TYPES =
             Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
 
@@ -148,7 +148,6 @@ public final class IgnoredSettings {
         });
     }
 
-    // The rules.
 
     private static @Nullable String onArgument(String key, QueueRecord queue) {
         QueueOption option = QueueOption.of(key);
@@ -182,7 +181,7 @@ public final class IgnoredSettings {
         return QUORUM_ONLY.contains(key) ? "it applies only to quorum queues" : null;
     }
 
-    /** Only text can be overridden: two numeric limits both hold. */
+    /** Only text can be overridden, because two numeric limits both apply. */
     private static @Nullable String overridden(Object value, FieldTable arguments, String name) {
         String argument = arguments.text(name);
         return value instanceof String && argument != null && !argument.equals(value)
@@ -190,7 +189,7 @@ public final class IgnoredSettings {
                 : null;
     }
 
-    /** For a supported policy key, or argument without its prefix, that needs another kind of queue. */
+    /** The reason why a supported key has no effect on this kind of queue, or null. */
     private static @Nullable String unfit(String key, QueueRecord queue) {
         QueueSettings settings = queue.settings();
         if (!queue.isElastic() && key.equals("elastic")) {
@@ -244,7 +243,6 @@ public final class IgnoredSettings {
         return name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
     }
 
-    // Collecting.
 
     private static List<IgnoredSetting> ofArguments(FieldTable arguments, Rule rule) {
         List<IgnoredSetting> ignored = new ArrayList<>();

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-/** A change does not fit the catalog: a record that no decision of this version makes, or a defect. */
+/** A change does not fit the catalog's state. Either another version wrote it, or there is a defect. */
 public final class InapplicableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -27,7 +27,7 @@ public final class Inequivalence {
         }
     }
 
-    /** Compares the arguments that count, in their alphabetical order. */
+    /** Compares the named arguments in alphabetical order. */
     public static void require(FieldTable received, FieldTable current, List<String> names, Object resource) {
         for (String name : new TreeSet<>(names)) {
             if (same(received, current, name)) {

@@ -17,12 +17,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings for all queues and exchanges whose names fit a pattern. Of several that fit, the one of the highest priority
- * counts. An operator's policy counts beside a user's: of two bounds, the tighter one.
+ * Settings for all queues and exchanges whose names match a pattern. If several policies match, the one with the
+ * highest priority applies. An operator policy applies in addition to a user policy, and the tighter of two limits
+ * wins.
  *
- * @param pattern found anywhere in the name
- * @param operator whether an operator set it, whom users cannot overrule
- * @param definition what it sets: {@link String}, {@link Boolean}, {@link Double}, and whole numbers as {@link Long}
+ * @param pattern may match anywhere in the name
+ * @param operator whether it is an operator policy, which users cannot override
+ * @param definition its values: {@link String}, {@link Boolean}, {@link Double}, and whole numbers as {@link Long}
  */
 public record Policy(
         String name,
@@ -32,26 +33,28 @@ public record Policy(
         Map<String, Object> definition,
         boolean operator) {
 
-    /** What a policy is for. */
+    /** The kind of object that a policy applies to. */
     public enum Target {
         /** Queues of any type. */
         QUEUES,
         CLASSIC_QUEUES,
         QUORUM_QUEUES,
-        /** Which there are none of: such a policy is kept, for those who take definitions along, and never counts. */
+        /**
+         * JumpMQ has no streams. Such a policy never applies, but is stored so that definitions can be exported again.
+         */
         STREAMS,
         EXCHANGES,
         ALL;
 
-        /** The name that interfaces use. */
+        /** The name in the API and the CLI. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
 
         /**
-         * The target of this name.
+         * Returns the target of this name.
          *
-         * @throws AmqpException PRECONDITION_FAILED when there is none
+         * @throws AmqpException PRECONDITION_FAILED if there is none
          */
         public static Target named(String text) {
             for (Target target : values()) {
@@ -64,7 +67,7 @@ public record Policy(
                             + text + "'");
         }
 
-        /** Whether a policy for this is for one kind of queue, or for exchanges. */
+        /** Whether a policy with this target applies to the given kind of object. */
         boolean includes(Target kind) {
             return this == ALL || this == kind || (this == QUEUES && kind != EXCHANGES);
         }
@@ -140,12 +143,12 @@ public record Policy(
             .flatMap(Collection::stream)
             .collect(Collectors.toUnmodifiableSet());
 
-    /** Of the texts that are one of a few. */
+    /** The allowed values of the keys that take one of a few words. */
     private static final Map<String, List<String>> WORDS = Map.of(
             "dead-letter-strategy", List.of("at-most-once", "at-least-once"),
             "overflow", List.of("drop-head", "reject-publish", "reject-publish-dlx"));
 
-    /** Known to RabbitMQ and without a meaning here: taken, shown, and of no effect. */
+    /** RabbitMQ's keys that are accepted and shown, but have no effect. */
     private static final Set<String> IGNORED = Set.of(
             "ha-mode",
             "ha-params",
@@ -165,20 +168,20 @@ public record Policy(
             "federation-upstream",
             "federation-upstream-set");
 
-    /** The keys that have an effect; each is listed with what it does among the tests. */
+    /** The keys that have an effect. The tests list the effect of each. */
     static Set<String> keys() {
         return KEYS;
     }
 
-    /** The keys that are taken and have none. */
+    /** The keys that are accepted, but have no effect. */
     static Set<String> keysWithoutEffect() {
         return IGNORED;
     }
 
     /**
-     * Checks a policy, wherever it comes from.
+     * Validates the policy.
      *
-     * @throws AmqpException PRECONDITION_FAILED, in RabbitMQ's words, when a setting makes no sense
+     * @throws AmqpException PRECONDITION_FAILED, with RabbitMQ's text, if a setting is invalid
      */
     public Policy {
         if (definition.isEmpty()) {
@@ -203,9 +206,9 @@ public record Policy(
     }
 
     /**
-     * A policy with this pattern.
+     * Creates a policy from the text of its pattern.
      *
-     * @throws AmqpException PRECONDITION_FAILED, in RabbitMQ's words, when its pattern or a setting makes no sense
+     * @throws AmqpException PRECONDITION_FAILED, with RabbitMQ's text, if the pattern or a setting is invalid
      */
     public static Policy of(
             String name,

@@ -81,7 +81,7 @@ public record PolicyConflict(
         return conflicts;
     }
 
-    /** An exchange loses nothing with a policy that has only keys for queues, and the other way round. */
+    /** A policy that has only queue keys has no effect on an exchange, and vice versa. */
     private static boolean hasEffect(Policy policy, Target kind) {
         return policy.definition().keySet().stream().anyMatch(key -> IgnoredSettings.inPolicy(key, kind) == null);
     }

@@ -17,14 +17,14 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** A queue's {@code x-} arguments: what they mean, and what RabbitMQ 3.10 says when they mean nothing. */
+/** Parses a queue's {@code x-} arguments, and refuses invalid ones with the error texts of RabbitMQ 3.10. */
 public final class QueueArguments {
     public static final String TYPE = "x-queue-type";
     public static final String DELIVERY_LIMIT = "x-delivery-limit";
 
     /**
-     * All that are read here. A queue that is declared again must repeat them, except for the consumer timeout. The
-     * tests list what each does.
+     * All arguments that this class reads. A redeclaration must repeat them, except for the consumer timeout. The tests
+     * list the effect of each.
      */
     public static final List<String> NAMES = List.of(
             TYPE,
@@ -75,9 +75,10 @@ public final class QueueArguments {
     }
 
     /**
-     * The rules that a declaration and policies ask for: of two bounds the tighter one, else the declaration's.
+     * Returns the settings from a declaration and its policies. The tighter of two limits wins, and otherwise the
+     * argument wins.
      *
-     * @throws AmqpException when it asks for what makes no sense
+     * @throws AmqpException if a value is invalid
      */
     public static QueueSettings settings(
             Change.QueueDeclared declared, EffectivePolicy policy, Map<String, Integer> memberWeights) {
@@ -92,7 +93,7 @@ public final class QueueArguments {
                 : typed;
     }
 
-    /** Whether a queue that was declared with these is a quorum queue. */
+    /** Whether these arguments declare a quorum queue. */
     public static boolean isQuorum(FieldTable arguments) {
         return "quorum".equals(arguments.text(TYPE)) || ElasticType.isNamedIn(arguments);
     }
@@ -149,7 +150,10 @@ public final class QueueArguments {
         return new DeduplicationSettings(window, ids);
     }
 
-    /** A negative limit means none: the other of argument and policy counts then, but not the server's default. */
+    /**
+     * A negative limit means unlimited. The other of argument and policy then applies, but the server's default does
+     * not.
+     */
     private OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
         OptionalLong argument = given.integer(DELIVERY_LIMIT);
         Long ofPolicy = policy.number(Policy.DELIVERY_LIMIT);
@@ -188,7 +192,7 @@ public final class QueueArguments {
         }
     }
 
-    /** How a queue keeps its messages, and where, is not decided here; that the words are known is the client's business. */
+    /** The queue mode and the leader locator do not affect these settings, but an unknown value is still refused. */
     private void requireKnownModes() {
         String mode = given.text("x-queue-mode");
         if (mode != null && !mode.equals("default") && !mode.equals("lazy")) {
@@ -228,7 +232,10 @@ public final class QueueArguments {
         };
     }
 
-    /** Counts only together with {@code reject-publish}, as in RabbitMQ: what is dropped at the head cannot be kept. */
+    /**
+     * At-least-once dead-lettering needs {@code reject-publish}, as in RabbitMQ, because {@code drop-head} could not
+     * free any space.
+     */
     private boolean atLeastOnce() {
         String asked = given.text("x-dead-letter-strategy");
         String strategy = asked == null ? policy.text("dead-letter-strategy") : asked;

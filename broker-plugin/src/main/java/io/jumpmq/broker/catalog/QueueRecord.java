@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A queue as the catalog knows it. */
+/** A queue's entry in the catalog. */
 public final class QueueRecord implements Destination {
     /** By their encoding: tables are also equal if their order or the width of a number differs. */
     private static final Interner<FieldTable> ARGUMENTS = new Interner<>(table -> ByteBuffer.wrap(table.encoded()));
@@ -33,7 +33,7 @@ public final class QueueRecord implements Destination {
     private volatile Map<String, Integer> memberWeights = Map.of();
     private volatile QueueSettings settings;
 
-    /** Where it has gone; null: it is where it was declared. */
+    /** The queue's latest placement; null if it is still where it was declared. */
     private volatile Change.@Nullable Placement placed;
 
     /** The bindings that lead here. For the catalog's loop. */
@@ -59,13 +59,13 @@ public final class QueueRecord implements Destination {
         this.settings = SETTINGS.intern(QueueArguments.settings(declared, policy, memberWeights));
     }
 
-    /** Follows other policies; whether that changes the rules. */
+    /** Sets the effective policy, and returns whether the settings changed. */
     boolean adopt(EffectivePolicy newPolicy) {
         policy = newPolicy;
         return updateSettings();
     }
 
-    /** Replaces the operators' weights; whether that changes the rules. */
+    /** Replaces the operators' member weights, and returns whether the settings changed. */
     boolean weigh(List<MemberWeight> weights) {
         Map<String, Integer> byMember = new TreeMap<>();
         weights.forEach(one -> byMember.put(one.member(), one.weight()));
@@ -89,7 +89,7 @@ public final class QueueRecord implements Destination {
         return delayedExchange != null;
     }
 
-    /** The name of that exchange; null for an ordinary queue. */
+    /** The delayed exchange whose messages this queue holds; null for an ordinary queue. */
     public @Nullable String delayedExchange() {
         return delayedExchange;
     }
@@ -99,7 +99,6 @@ public final class QueueRecord implements Destination {
         return memberWeights;
     }
 
-    /** The policies that count for this queue. */
     public EffectivePolicy policy() {
         return policy;
     }
@@ -117,7 +116,7 @@ public final class QueueRecord implements Destination {
         isDeleted = true;
     }
 
-    /** Whether this node has heard that it is gone. Any thread. */
+    /** Whether this node has applied the queue's deletion. Any thread may call it. */
     public boolean isDeleted() {
         return isDeleted;
     }
@@ -130,7 +129,7 @@ public final class QueueRecord implements Destination {
         return placed;
     }
 
-    /** Where its messages are; of a queue with replicas, the leader's. */
+    /** Where the queue's messages are stored. For a replicated queue, this is the leader's site. */
     public QueueSite site() {
         Change.Placement where = placed;
         if (where instanceof Change.ReplicasChanged changed) {
@@ -167,7 +166,7 @@ public final class QueueRecord implements Destination {
         port = newPort;
     }
 
-    /** Where to reach it. */
+    /** The port through which this node reaches the queue. */
     public QueuePort port() {
         QueuePort attached = port;
         if (attached == null) {
@@ -194,7 +193,7 @@ public final class QueueRecord implements Destination {
         return true;
     }
 
-    /** For as long as it exists, wherever it goes. */
+    /** The queue's id, which does not change when the queue moves. */
     public long id() {
         return declared.id();
     }
@@ -203,7 +202,7 @@ public final class QueueRecord implements Destination {
         return declared.durable();
     }
 
-    /** Whether it is there again after a restart: an exclusive one is not, for its connection is not either. */
+    /** Whether the queue survives a restart. An exclusive queue does not, because its connection does not. */
     public boolean isRecoverable() {
         return declared.isRecoverable();
     }
@@ -219,7 +218,7 @@ public final class QueueRecord implements Destination {
                 && (autoDelete() || settings.expiresMillis().isPresent());
     }
 
-    /** The node that has its messages, and the incarnation of it in which the queue came there. */
+    /** The leader's node, in the incarnation in which the queue was placed there. */
     public Incarnation leaderNode() {
         return site().node();
     }
@@ -229,7 +228,7 @@ public final class QueueRecord implements Destination {
         return declared.owner() != null;
     }
 
-    /** The connection it is exclusive to; null: none. */
+    /** The connection that the queue is exclusive to, or null. */
     public @Nullable ConnectionId owner() {
         return declared.owner();
     }
@@ -238,15 +237,16 @@ public final class QueueRecord implements Destination {
         return declared.arguments();
     }
 
-    /** The rules, from arguments and policies. */
+    /** The settings from arguments and policies. */
     public QueueSettings settings() {
         return settings;
     }
 
     /**
-     * Lets the queue's owner pass, and everybody if it has none.
+     * Checks that a connection may use this queue.
      *
-     * @throws AmqpException RESOURCE_LOCKED for others; ACCESS_REFUSED for a holding queue
+     * @throws AmqpException RESOURCE_LOCKED if it is exclusive to another connection; ACCESS_REFUSED for a holding
+     *     queue
      */
     public QueueRecord requireAccess(ConnectionId connection) {
         requireOrdinary();
@@ -275,7 +275,9 @@ public final class QueueRecord implements Destination {
                         + " not match that of the original declaration.");
     }
 
-    /** By identity, as equality is, but the same in each run: a fan-out reaches its queues in this order. */
+    /**
+     * Equality is by identity, but the hash is the same in each run, because a fanout reaches its queues in hash order.
+     */
     @Override
     public int hashCode() {
         return Long.hashCode(id());

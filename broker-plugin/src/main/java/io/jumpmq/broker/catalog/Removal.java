@@ -13,14 +13,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** What goes when something goes: bindings with their ends, auto-delete exchanges with their last binding, holding queues with their exchanges. */
+/**
+ * Collects the deletions that follow from one deletion: the bindings of a deleted queue or exchange, auto-delete
+ * exchanges that lose their last binding, and the holding queues of deleted exchanges.
+ */
 public final class Removal {
     private final List<Change> changes = new ArrayList<>();
     private final Set<SourcedBinding> removed = new HashSet<>();
     private final Map<ExchangeRecord, Integer> removedFrom = new HashMap<>();
     private final Set<Destination> deleted = new HashSet<>();
 
-    /** To be deleted next: an exchange may take the next one with it, over any number of steps. */
+    /** The exchanges to delete next. Each deletion may leave another auto-delete exchange unused. */
     private final Deque<ExchangeRecord> unused = new ArrayDeque<>();
 
     private final Predicate<ExchangeRecord> goesWhenUnused;
@@ -33,14 +36,17 @@ public final class Removal {
         this.goesWhenUnused = goesWhenUnused;
     }
 
-    /** For what a node's absence deletes: no client has unbound anything, so a durable auto-delete exchange stays. */
+    /**
+     * For deletions that a node's absence causes. No client has unbound anything, so a durable auto-delete exchange
+     * stays.
+     */
     public static Removal keepingDurableExchanges() {
         return new Removal(exchange -> exchange.autoDelete() && !exchange.durable());
     }
 
     /**
-     * For what a node's failure deletes. The exchanges of temporary queues stay too: a client may have declared one
-     * again, and be waiting for this deletion to declare and bind its queue.
+     * For deletions that a node's failure causes. The exchanges of temporary queues stay too: a client may have
+     * declared one again, and be waiting for this deletion to declare and bind its queue.
      */
     public static Removal keepingAwaitedExchanges() {
         return new Removal(keepingDurableExchanges()
@@ -89,7 +95,7 @@ public final class Removal {
         return this;
     }
 
-    /** By the names of their exchanges, and of each in the order made: the same on every node. */
+    /** Removes bindings by exchange name and then in order of creation, so that the order is the same on every node. */
     private void removeAll(Set<SourcedBinding> incoming) {
         incoming.stream()
                 .sorted(Comparator.comparing(one -> one.source().name()))
@@ -113,7 +119,7 @@ public final class Removal {
         }
     }
 
-    /** In the order in which they have to be applied. */
+    /** Returns the changes in the order in which they must be applied. */
     public List<Change> changes() {
         return changes;
     }

@@ -11,7 +11,6 @@ import io.jumpmq.broker.node.NodeId;
  * @param seen for {@link Kind#HAND_OVER}: the highest position that may have been delivered
  */
 public record ReplicaRequest(String vhost, String name, long queueId, long version, Kind kind, NodeId node, long seen) {
-    /** What is asked for. */
     public enum Kind {
         /** The replica has flushed every safe record, and the leader waits for it from now on. */
         ADD_IN_SYNC,

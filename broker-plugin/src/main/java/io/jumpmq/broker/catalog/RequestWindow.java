@@ -4,7 +4,10 @@ import java.util.Collection;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What became of the requests of one incarnation that may come again: no more than what has not been answered. */
+/**
+ * The results of one incarnation's requests that may still be repeated. A result is dropped once its request has been
+ * answered.
+ */
 final class RequestWindow {
     private final TreeMap<Long, Change.RequestDecided> decided = new TreeMap<>();
     private long floor;
@@ -13,7 +16,7 @@ final class RequestWindow {
         return number < floor || decided.containsKey(number);
     }
 
-    /** Null: it has not been decided, or was answered long ago. */
+    /** Returns null if the request has no result yet, or its result was dropped. */
     Change.@Nullable RequestDecided find(long number) {
         return decided.get(number);
     }

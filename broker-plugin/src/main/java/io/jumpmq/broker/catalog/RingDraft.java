@@ -9,7 +9,7 @@ import io.jumpmq.ring.RingState;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A copy of a ring on which decided changes are tried, to learn which keys they will move. */
+/** A copy of a ring to which changes are applied in advance, to learn which keys they will move. */
 public final class RingDraft {
     private final VirtualHost vhost;
     private final RingState<RingMember> before;

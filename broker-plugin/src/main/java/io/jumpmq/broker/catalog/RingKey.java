@@ -32,7 +32,7 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
     /** A header of another type may have this text, and RabbitMQ's algorithm hashes the type too. */
     private static final Pattern MAY_BE_TYPED = Pattern.compile("-?[0-9][0-9.E-]*|true|false");
 
-    /** From a key as its queue lists it. */
+    /** Creates it from a key as the queue's key listing shows it. */
     public static RingKey of(ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] key) {
         ElasticSettings elastic = queue.settings().elastic();
         KeySource source = ring.source();

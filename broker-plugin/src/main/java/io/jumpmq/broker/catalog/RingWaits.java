@@ -21,15 +21,15 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unfinished {@linkplain RingWait drains} of a virtual host, the oldest first. The catalog's loop changes them; any
- * thread reads. A drain is added before its queues get its {@linkplain QueueRecord#epoch epoch}, so a thread that has
- * read a queue's epoch sees all drains up to it.
+ * The unfinished {@linkplain RingWait ring waits} of a virtual host, the oldest first. The catalog's loop changes them,
+ * and any thread may read them. A wait is added before its queues get its {@linkplain QueueRecord#epoch epoch}, so a
+ * thread that has read a queue's epoch sees all waits up to it.
  */
 public final class RingWaits {
     public static final Comparator<RingWait> OLDEST_FIRST = (a, b) ->
             a.epoch() == b.epoch() ? Long.compare(a.queueId(), b.queueId()) : Long.compare(a.epoch(), b.epoch());
 
-    /** As many as a ring's history has changes. */
+    /** Equal to the length of a ring's history. */
     private static final int MAX_LOST_ORDERS = 100;
 
     private final Map<Long, Set<RingWait>> byLosing = new ConcurrentHashMap<>();
@@ -44,7 +44,7 @@ public final class RingWaits {
     /** The queues that have an epoch, by id. */
     private final Map<Long, QueueRecord> queues = new ConcurrentHashMap<>();
 
-    /** Those of one ring. */
+    /** The waits of one ring. */
     public List<RingWait> of(String exchange) {
         return all().stream()
                 .filter(ringWait -> ringWait.exchange().equals(exchange))
@@ -58,33 +58,33 @@ public final class RingWaits {
                 .toList();
     }
 
-    /** Those that a queue has to finish. */
+    /** The waits in which this queue lost keys. */
     public Collection<RingWait> ofQueue(long queueId) {
         return Collections.unmodifiableSet(byLosing.getOrDefault(queueId, Set.of()));
     }
 
-    /** Those that a queue has to finish and that other queues wait for, as they are now. */
+    /** A copy of the waits in which this queue lost keys to other queues. */
     public List<RingWait> awaitedOf(long queueId) {
         return ofQueue(queueId).stream().filter(RingWait::isAwaited).toList();
     }
 
-    /** Those that a queue waits for. */
+    /** The waits in which this queue gained keys. */
     public Collection<RingWait> awaitedBy(long queueId) {
         return Collections.unmodifiableSet(byGaining.getOrDefault(queueId, Set.of()));
     }
 
-    /** The ids of the queues that have drains to finish, in no order. */
+    /** The ids of the queues that have lost keys in unfinished waits, in no order. */
     public Set<Long> losingQueues() {
         return Collections.unmodifiableSet(byLosing.keySet());
     }
 
-    /** The epoch of the first drain that a queue waits for; {@link Long#MAX_VALUE} if there is none. */
+    /** The epoch of the first wait that holds this queue back; {@link Long#MAX_VALUE} if there is none. */
     public long firstAwaitedBy(long queueId) {
         RingWait first = first(awaitedBy(queueId));
         return first == null ? Long.MAX_VALUE : first.epoch();
     }
 
-    /** The oldest that a queue has to finish. */
+    /** The oldest wait in which this queue lost keys. */
     public @Nullable RingWait firstOf(long queueId) {
         return first(ofQueue(queueId));
     }
@@ -94,19 +94,22 @@ public final class RingWaits {
         return each.hasNext() ? each.next() : null;
     }
 
-    /** Whether its queue waits for an earlier drain. Then it cannot end: a key may have moved twice. */
+    /**
+     * Whether the wait's losing queue is itself held by an earlier wait. This wait then cannot end, since a key may
+     * have moved twice.
+     */
     public boolean isChained(RingWait ringWait) {
         return firstAwaitedBy(ringWait.queueId()) < ringWait.epoch();
     }
 
-    /** The drains that are chained to these, directly or through others. */
+    /** The waits that are chained to these, directly or through others. */
     public Set<RingWait> chainedTo(Collection<RingWait> roots) {
         Set<RingWait> chain = new TreeSet<>(OLDEST_FIRST);
         roots.forEach(root -> extend(chain, root));
         return chain;
     }
 
-    /** The oldest drains go first, so a queue's first visit finds all of its drains that belong to the chain. */
+    /** The oldest waits go first, so a queue's first visit finds all of its waits that belong to the chain. */
     private void extend(Set<RingWait> chain, RingWait root) {
         Set<Long> visited = new HashSet<>();
         Queue<RingWait> pending = new PriorityQueue<>(OLDEST_FIRST);
@@ -121,12 +124,12 @@ public final class RingWaits {
         }
     }
 
-    /** Whether it was chained to a drain that has timed out. */
+    /** Whether this wait was chained to one that has timed out. */
     public boolean followsTimeout(RingWait ringWait) {
         return followingTimeout.contains(ringWait);
     }
 
-    /** The first wait that a ring gave up for each of its last such changes, the newest change first. */
+    /** The recent changes in which a ring gave up order, the newest first. Each has the first wait that it gave up. */
     public List<LostOrder> lostOrders(String exchange) {
         NavigableMap<Long, LostOrder> lost = lostOrders.get(exchange);
         return lost == null ? List.of() : List.copyOf(lost.descendingMap().values());
@@ -136,17 +139,17 @@ public final class RingWaits {
         return !lostOrders.isEmpty();
     }
 
-    /** A queue that a drain names; null if it is deleted. */
+    /** A queue that a wait names; null if it is deleted. */
     public @Nullable QueueRecord queue(long id) {
         return queues.get(id);
     }
 
-    /** The highest epoch of any queue or drain; 0 if ordered rings have left nothing in the catalog. */
+    /** The highest epoch of any queue or wait; 0 if ordered rings have left nothing in the catalog. */
     public long lastEpoch() {
         long ofQueues = queues.values().stream().mapToLong(QueueRecord::epoch).reduce(0, Math::max);
         return byLosing.keySet().stream()
                 .filter(id ->
-                        !queues.containsKey(id)) // Any other queue has the epoch of its last drain, or a later one.
+                        !queues.containsKey(id)) // Any other queue has the epoch of its last wait, or a later one.
                 .flatMap(id -> ofQueue(id).stream())
                 .mapToLong(RingWait::epoch)
                 .reduce(ofQueues, Math::max);
@@ -158,7 +161,7 @@ public final class RingWaits {
         ringWait.gaining().forEach(id -> add(byGaining, id, ringWait));
     }
 
-    /** Ends a queue's drains in a range of epochs. Returns the ids of the queues whose gates this moves. */
+    /** Ends a queue's waits in a range of epochs. Returns the ids of the queues whose gates this moves. */
     Set<Long> end(long queueId, long firstEpoch, long lastEpoch) {
         Set<Long> released = new LinkedHashSet<>();
         for (RingWait ringWait : ofQueue(queueId)) {
@@ -197,7 +200,7 @@ public final class RingWaits {
         queues.remove(queue.id());
     }
 
-    /** A drain is about to time out. */
+    /** Notes that a wait is about to time out. */
     void timingOut(long queueId, String exchange, long ringEpoch) {
         ofQueue(queueId).stream()
                 .filter(ringWait ->

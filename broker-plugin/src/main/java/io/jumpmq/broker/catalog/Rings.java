@@ -22,19 +22,22 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what becomes of whole rings: several weights in one step, a ring as it was elsewhere. Changes nothing. */
+/**
+ * Decides the commands that change a whole ring: setting several weights in one step, and restoring an exported ring.
+ * It changes no state.
+ */
 public final class Rings {
-    /** From here to {@link Ring#MAX_EPOCH} no ring can count. */
+    /** Leaves so many epochs below {@link Ring#MAX_EPOCH} that a restored ring can never use them up. */
     private static final long MAX_RESTORED_EPOCH = Ring.MAX_EPOCH / 2;
 
-    /** What a snapshot of the catalog has room for: of all rings together, and of one. */
+    /** The space for history in a catalog snapshot: for all rings together, and for one ring. */
     private static final long HISTORY_BYTES = 8 << 20;
 
     private static final long HISTORY_BYTES_EACH = 1 << 20;
 
     private static final byte[] AS_IT_IS = {};
 
-    /** Queues as their names; exchanges, which may have the same ones, behind a character that no name has. */
+    /** Encodes a queue as its name. An exchange may have the same name, so it gets a prefix that no name contains. */
     private static final DestinationCodec<RingMember> DIGESTED = new DestinationCodec<>() {
         @Override
         public byte[] encode(RingMember member) {
@@ -53,7 +56,10 @@ public final class Rings {
 
     private record ExchangeName(String vhost, String name) {}
 
-    /** These changes, with a note for its history in front of the first one of each ring, and the time in each loss of order. */
+    /**
+     * Returns the changes with a history entry before the first change of each ring, and with the time set in each loss
+     * of order.
+     */
     public static List<Change> noted(List<Change> changes, Catalog catalog, long atMillis, String user) {
         List<Change> all = new ArrayList<>();
         Set<ExchangeName> declared = new HashSet<>();
@@ -116,9 +122,9 @@ public final class Rings {
     }
 
     /**
-     * The ring of a consistent-hash exchange.
+     * Returns the ring of a consistent-hash exchange.
      *
-     * @throws AmqpException NOT_FOUND when there is no such exchange, PRECONDITION_FAILED when it is of another type
+     * @throws AmqpException NOT_FOUND if there is no such exchange, PRECONDITION_FAILED if it has another type
      */
     public static ConsistentHashRouter require(VirtualHost vhost, String exchange) {
         ExchangeRecord found = vhost.requireExchange(exchange);
@@ -131,9 +137,9 @@ public final class Rings {
     }
 
     /**
-     * What other weights would make of a ring. Any thread.
+     * Previews a ring with other weights. Any thread may call it.
      *
-     * @throws AmqpException when a destination is not there, or a weight, or the ring, would be beyond its limit
+     * @throws AmqpException if a destination does not exist, or a weight or the ring would exceed its limit
      */
     public static RingPlan<RingMember> plan(VirtualHost vhost, String exchange, List<Command.Weight> weights) {
         ConsistentHashRouter router = require(vhost, exchange);
@@ -165,7 +171,7 @@ public final class Rings {
         return wanted;
     }
 
-    /** Before a plan is made, which of so large a ring would take much memory. */
+    /** Checks the ring's size before it is planned, since planning an oversized ring would take much memory. */
     private static void requireRoom(RingState<RingMember> ring, Map<Destination, Integer> wanted) {
         Map<RingMember, Integer> weights = ring.weights();
         long buckets = ring.bucketCount();
@@ -203,9 +209,9 @@ public final class Rings {
     }
 
     /**
-     * The ring that runs of buckets make.
+     * Builds a ring from runs of buckets.
      *
-     * @throws AmqpException when a destination is not there, the algorithm is another, or a limit is passed
+     * @throws AmqpException if a destination does not exist, the algorithm differs, or a limit is exceeded
      */
     public static RingState<RingMember> restored(VirtualHost vhost, String exchange, Command.RingArray array) {
         ConsistentHashRouter router = require(vhost, exchange);
@@ -241,7 +247,7 @@ public final class Rings {
         return sameRouting(before, after) ? List.of() : changes(vhost, exchange, after);
     }
 
-    /** What makes a ring what it was; empty when a destination is gone that it had. */
+    /** Returns the change that restores an earlier state of a ring; empty if one of its destinations was deleted. */
     static Optional<Change> restore(VirtualHost vhost, ExchangeRecord exchange, RingState<RingMember> before) {
         boolean isWhole = before.weights().keySet().stream()
                 .map(RingMember::destination)
@@ -255,7 +261,10 @@ public final class Rings {
         return one.bucketCount() == other.bucketCount() && digest(one) == digest(other);
     }
 
-    /** What two rings have in common if they route every key alike: the same on every node, in files and answers. */
+    /**
+     * A digest that is equal for rings that route every key alike. It is the same on every node, in files and in the
+     * API.
+     */
     public static long digest(RingState<RingMember> state) {
         return RingSnapshot.digest(state, DIGESTED);
     }

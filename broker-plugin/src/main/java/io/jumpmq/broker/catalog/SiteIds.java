@@ -13,16 +13,19 @@ import org.jspecify.annotations.Nullable;
 public final class SiteIds {
     private SiteIds() {}
 
-    /** The ids of all sites where queues have messages, by the changes of a {@linkplain Catalog#snapshot snapshot}. */
+    /**
+     * The ids of all sites where queues have messages, read from the changes of a {@linkplain Catalog#snapshot
+     * snapshot}.
+     */
     public static Set<Long> in(Iterable<Change> catalog) {
         return in(catalog, null);
     }
 
     /**
-     * The same without the replicas of other nodes. A queue's first replicas share one id, so a node needs this to tell that its own
-     * was dropped.
+     * As above, without the replicas of other nodes. A queue's first replicas share one id, so a node needs this to
+     * tell that its own was dropped.
      *
-     * @param node null: keep those of all nodes
+     * @param node null to keep the replicas of all nodes
      */
     public static Set<Long> in(Iterable<Change> catalog, @Nullable NodeId node) {
         Map<List<String>, Set<Long>> byQueue = new HashMap<>();

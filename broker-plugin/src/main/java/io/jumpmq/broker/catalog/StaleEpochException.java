@@ -3,11 +3,11 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** A ring was to be changed only at a certain epoch, and has another. */
+/** A command required a ring to have a certain epoch, but the ring has another. */
 public final class StaleEpochException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text of one that another process has thrown. */
+    /** Recreates the exception from the text that another node has reported. */
     public StaleEpochException(String text) {
         super(ReplyCode.PRECONDITION_FAILED, text);
     }

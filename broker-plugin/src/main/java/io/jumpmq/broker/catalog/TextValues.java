@@ -9,7 +9,7 @@ final class TextValues {
 
     private TextValues() {}
 
-    /** The boolean or the integer that a text spells; any other value as it is. */
+    /** Returns the boolean or integer that a text spells. Any other value is returned unchanged. */
     static Object parse(Object value) {
         String text = value instanceof LongString || value instanceof String ? value.toString() : "";
         if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {

@@ -3,10 +3,10 @@ package io.jumpmq.broker.catalog;
 import java.util.OptionalInt;
 
 /**
- * Bounds for one virtual host.
+ * The limits of one virtual host.
  *
- * @param maxConnections none may be opened at 0
- * @param maxQueues none may be declared at 0
+ * @param maxConnections 0 allows no connection
+ * @param maxQueues 0 allows no queue
  */
 public record VhostLimits(OptionalInt maxConnections, OptionalInt maxQueues) {
     public static final VhostLimits NONE = new VhostLimits(OptionalInt.empty(), OptionalInt.empty());
