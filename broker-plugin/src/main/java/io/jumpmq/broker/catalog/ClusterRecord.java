@@ -174,7 +174,6 @@ public final class ClusterRecord {
         return List.of(new Change.ClusterFounded(cluster, first.id()), new Change.MemberPut(first, CATALOG_VERSION));
     }
 
-
     /** Admits a node, and raises the version as far as all members know it, but not above {@code ceiling}. */
     public List<Change> admit(Command.AdmitMember command, int ceiling) {
         requireFounded();

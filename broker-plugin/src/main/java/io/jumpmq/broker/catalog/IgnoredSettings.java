@@ -148,7 +148,6 @@ public final class IgnoredSettings {
         });
     }
 
-
     private static @Nullable String onArgument(String key, QueueRecord queue) {
         QueueOption option = QueueOption.of(key);
         String fault = option == null ? null : option.fault(queue.arguments());
@@ -242,7 +241,6 @@ public final class IgnoredSettings {
     private static String withoutPrefix(String name) {
         return name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
     }
-
 
     private static List<IgnoredSetting> ofArguments(FieldTable arguments, Rule rule) {
         List<IgnoredSetting> ignored = new ArrayList<>();

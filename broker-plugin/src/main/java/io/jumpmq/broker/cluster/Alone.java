@@ -7,7 +7,7 @@ import io.jumpmq.value.ReplyCode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A node that belongs to no cluster, seen as one of a single member. */
+/** A standalone node, presented as a cluster with one member. */
 record Alone(Member member, Incarnation incarnation) implements Cluster {
     @Override
     public NodeId self() {
@@ -56,7 +56,7 @@ record Alone(Member member, Incarnation incarnation) implements Cluster {
 
     @Override
     public void answerWith(Respondent respondent) {
-        // Nobody asks.
+        // No other member can send a question.
     }
 
     private static <R> CompletableFuture<R> refused() {

@@ -5,12 +5,12 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The nodes that agree on one catalog, as operators see and change them. Any thread. */
+/** The nodes that share one catalog, as operators see and change them. Thread-safe. */
 public interface Cluster {
     /** Further members are learners. */
     int MAX_VOTERS = 5;
 
-    /** A node on its own: nobody to agree with. */
+    /** Returns the cluster of a standalone node. */
     static Cluster alone(Member member, Incarnation incarnation) {
         return new Alone(member, incarnation);
     }
@@ -21,35 +21,44 @@ public interface Cluster {
     /** All members, this one among them, in the order of their names. */
     List<MemberState> members();
 
-    /** Whether changes can be agreed on now. */
+    /** Whether catalog changes can be committed now. */
     boolean hasQuorum();
 
-    /** Up to which index of the log this node has applied it; 0: there is none. On the catalog's loop it is exactly what the catalog shows. */
+    /**
+     * The last log index that this node has applied; 0 if there is none. On the catalog's loop it matches the catalog
+     * exactly.
+     */
     long appliedIndex();
 
-    /** Completed with the names of those live members that have not applied the log up to an index when the time is over. */
+    /**
+     * Waits until all live members have applied the log up to an index. Returns the names of those that have not done
+     * so within the timeout.
+     */
     CompletableFuture<List<String>> awaitApplied(long index, long millis);
 
-    /** Has a member's vote, queues and exclusive things go for good; it is not asked. This node leaves so: it hands over first. */
+    /**
+     * Removes a member permanently, with its vote, its queues and its exclusive objects, without asking it. If the
+     * member is this node, it first hands over its leads.
+     */
     CompletableFuture<Void> forget(NodeId member);
 
     /** How many frames and extensions other nodes have sent that only later versions know. */
     long ignoredExtensions();
 
-    /** Has another voter lead. */
+    /** Makes another voter the catalog's leader. */
     CompletableFuture<Void> transferLeadership(NodeId member);
 
     /**
-     * Asks a member something that the part of it answers which operators talk to.
+     * Sends a management request to a member.
      *
-     * @return its answer; exceptionally when it cannot be reached, or does not answer in time
+     * @return its answer; the future fails if the member is unreachable or does not answer in time
      */
     CompletableFuture<byte[]> ask(NodeId member, byte[] question);
 
-    /** Who answers what other members ask here. */
+    /** Sets the handler for other members' management requests. */
     void answerWith(Respondent respondent);
 
-    /** Answers other members' questions. Any thread; it does not wait. */
+    /** Answers other members' management requests. Any thread may call it, and it must not block. */
     interface Respondent {
         CompletableFuture<byte[]> answer(byte[] question);
     }

@@ -3,11 +3,11 @@ package io.jumpmq.broker.cluster;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * A node of the cluster as all agree on it.
+ * A node's entry in the cluster's catalog.
  *
- * @param name what people call it; no two members have the same
+ * @param name its unique name
  * @param host where other nodes reach it
  * @param port its cluster port
- * @param version of the software that it runs
+ * @param version the version of its software
  */
 public record Member(NodeId id, String name, String host, int port, String version) {}

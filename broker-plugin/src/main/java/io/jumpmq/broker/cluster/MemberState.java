@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a member stands, as far as the node knows that was asked.
+ * The state of a member, as far as this node knows it.
  *
- * @param incarnation null: it has not been heard of since this node started
- * @param appliedIndex of the log, up to where its catalog has come; -1: nobody knows
- * @param alarms in words, such as a ring that differs; empty: there are none
+ * @param incarnation null if this node has not heard from it since it started
+ * @param appliedIndex the last log index that the member has applied; -1 if that is unknown
+ * @param alarms descriptions of its alarms, such as a ring that differs
  */
 public record MemberState(
         Member member,
@@ -18,11 +18,11 @@ public record MemberState(
         @Nullable Incarnation incarnation,
         long appliedIndex,
         List<String> alarms) {
-    /** What part a member has in agreeing. */
+    /** A member's role in the catalog's consensus. */
     public enum Role {
         LEADER,
         FOLLOWER,
-        /** Has no vote: it is new, or there are enough. */
+        /** It has no vote, because it is new or the cluster has enough voters. */
         LEARNER
     }
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One binding of an exchange. Two are the same when all three are equal.
+ * One binding of an exchange. Bindings are equal if destination, key and arguments are equal.
  *
  * @param table its arguments
  */

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An exchange that is wanted.
+ * The declaration of a new exchange.
  *
  * @param table its arguments
  */

@@ -4,7 +4,10 @@ import io.jumpmq.plugin.Destination;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** Destinations and how many bindings lead to each: one may be bound with the same key and other arguments. */
+/**
+ * Counts the bindings of each destination, since one may be bound several times with the same key and different
+ * arguments.
+ */
 final class DestinationCounts {
     private final ConcurrentHashMap<Destination, Integer> counts = new ConcurrentHashMap<>(4);
 

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** To all destinations whose binding key equals the routing key. */
+/** Routes to all destinations whose binding key equals the routing key. */
 public final class DirectExchange implements ExchangeType {
     @Override
     public String name() {

@@ -8,7 +8,7 @@ import io.jumpmq.plugin.PublishedMessage;
 import io.jumpmq.plugin.Router;
 import java.util.function.Consumer;
 
-/** To all destinations. */
+/** Routes to all bound destinations. */
 public final class FanoutExchange implements ExchangeType {
     @Override
     public String name() {

@@ -95,7 +95,7 @@ public final class HeadersExchange implements ExchangeType {
         }
     }
 
-    /** What a binding wants of headers. */
+    /** The header values that a binding matches. */
     private record Wanted(boolean all, boolean withX, Map<String, @Nullable Object> values) {
         static Wanted of(Binding binding) {
             Map<String, @Nullable Object> values = new LinkedHashMap<>(binding.arguments());
@@ -121,7 +121,10 @@ public final class HeadersExchange implements ExchangeType {
         }
     }
 
-    /** By value, whatever the type: 5 is 5 as an integer of any width, a float or a time, text is text or bytes. */
+    /**
+     * Compares by value, whatever the type: 5 equals 5 as an integer of any width, a float or a timestamp, and text
+     * equals its bytes.
+     */
     private static boolean sameValue(Object wanted, @Nullable Object given) {
         if (wanted instanceof String && given instanceof String) {
             return wanted.equals(given);
@@ -148,7 +151,7 @@ public final class HeadersExchange implements ExchangeType {
         return inside(value);
     }
 
-    /** As it counts within a table: only there, and alone, the width of an integer makes no difference. */
+    /** Normalizes a value inside a nested table, where only the width of an integer is ignored. */
     private static @Nullable Object inside(@Nullable Object value) {
         if (value instanceof Byte || value instanceof Short || value instanceof Integer) {
             return ((Number) value).longValue();

@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The keys that come most often, from one in {@value #ONE_IN} messages, with a fixed number of counters (Space-Saving:
- * Metwally, Agrawal and El Abbadi, 2005). What is long ago fades: all counts are halved now and then. Any thread.
+ * Finds the most frequent keys in a sample of one in {@value #ONE_IN} messages, with a fixed number of counters
+ * (Space-Saving: Metwally, Agrawal and El Abbadi, 2005). All counts are halved regularly, so that old traffic fades.
+ * Thread-safe.
  */
 public final class HotKeys {
     static final int ONE_IN = 32;
@@ -18,22 +19,22 @@ public final class HotKeys {
     private static final int COUNTERS = 128;
     private static final int LONGEST_KEY = 256;
 
-    /** A key that was seen less often is hot by chance. */
+    /** A key that was seen less often may be frequent only by chance. */
     private static final int MIN_SEEN = 8;
 
     private final Map<Key, Count> counts = new HashMap<>();
     private final long fadeAt;
     private long sampled;
 
-    /** The count of the keys that gave up their places last. */
+    /** The count of the keys that were evicted last. */
     private long evicted;
 
     /**
-     * A key that comes often.
+     * A frequent key.
      *
-     * @param key in its first 256 bytes
+     * @param key its first 256 bytes
      * @param hash as passed to {@link #see}
-     * @param share of all messages, an estimate from below
+     * @param share a lower estimate of its share of all messages
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record HotKey(byte[] key, long hash, double share) {}
@@ -46,7 +47,7 @@ public final class HotKeys {
 
     private static final class Count {
         private long count;
-        /** How much of it may be another key's, whose place this one took. */
+        /** The part of the count that may belong to the evicted key that this one replaced. */
         private long error;
     }
 
@@ -59,17 +60,20 @@ public final class HotKeys {
         this.fadeAt = fadeAt;
     }
 
-    /** Whether a message is to be looked at: by chance, so that no rhythm among keys can fool it. */
+    /** Whether to sample the next message. The choice is random, so that periodic keys cannot bias the sample. */
     public boolean wants() {
         return ThreadLocalRandom.current().nextInt(ONE_IN) == 0;
     }
 
-    /** Notes the key of a message, with the hash that places it: a long, typed or missing key does not yield it. */
+    /**
+     * Counts a message's key. The routing hash is passed too, because it cannot be derived from a long, typed or
+     * missing key.
+     */
     public synchronized void see(byte[] bytes, long hash) {
         see(bytes, hash, 1);
     }
 
-    /** The same for several messages. */
+    /** Counts a key for several messages. */
     public synchronized void see(byte[] bytes, long hash, long messages) {
         count(Key.of(bytes, hash), messages);
     }
@@ -101,7 +105,10 @@ public final class HotKeys {
         }
     }
 
-    /** All that have the least count go at once: when keys hardly repeat, that is one search for a hundred of them. */
+    /**
+     * Evicts all keys with the lowest count at once. When keys rarely repeat, one search then frees about a hundred
+     * counters.
+     */
     private void evictLeast() {
         evicted = counts.values().stream().mapToLong(each -> each.count).min().orElseThrow();
         counts.values().removeIf(each -> each.count == evicted);
@@ -120,7 +127,7 @@ public final class HotKeys {
         return hot;
     }
 
-    /** From how many messages the shares come. */
+    /** The number of messages on which the shares are based. */
     public synchronized long sampled() {
         return sampled;
     }

@@ -12,20 +12,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is kept of an exchange whose type a plugin brings: the state as its router wrote it, and what became of its bindings
- * since then while there was no router. A router that is told all this in its order is where it would be, had it never been
- * away.
+ * The stored state of an exchange of a plugin's type: the router's last snapshot, and the binding changes that happened
+ * while the plugin was missing. Replaying both gives the state that the router would have had without that gap.
  *
- * @param state null: none, as a new exchange has
+ * @param state null for a new exchange
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record KeptState(byte @Nullable [] state, List<Step> since) {
     private static final byte VERSION = 1;
 
-    /** A binding came, or went. */
+    /** A binding was added or removed. */
     record Step(boolean added, BindingRecord binding) {}
 
-    /** Brings a new router there. */
+    /** Restores this state in a new router. */
     void replay(Router router, DestinationNames names) {
         if (state != null) {
             router.restore(state.clone(), names);
@@ -63,9 +62,9 @@ record KeptState(byte @Nullable [] state, List<Step> since) {
     }
 
     /**
-     * What was kept.
+     * Decodes a stored state.
      *
-     * @throws IllegalArgumentException when it is nothing of the kind
+     * @throws IllegalArgumentException if the bytes are invalid
      */
     static KeptState decode(byte[] encoded, DestinationNames names) {
         ByteBuf in = Unpooled.wrappedBuffer(encoded);

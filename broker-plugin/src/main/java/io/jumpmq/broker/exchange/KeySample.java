@@ -4,20 +4,23 @@ import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
- * A bounded, even sample of the different keys that a ring has seen, by their hashes: those whose mark, another hash of the
- * hash, is below a bound that sinks as more keys come (bottom-k sampling: Cohen and Kaplan, 2007). How often a key comes
- * makes no difference. Any thread.
+ * A bounded, uniform sample of the hashes of the distinct keys that a ring has seen. It keeps the hashes whose mark, a
+ * second hash, is below a bound that falls as more keys arrive (bottom-k sampling: Cohen and Kaplan, 2007). A key's
+ * frequency has no effect. Thread-safe.
  */
 public final class KeySample {
     /** The most keys that are kept. */
     static final int MAX_KEYS = 1 << 14;
 
-    /** A table has this many places at least, and four for each key. */
+    /** The table has at least this many slots, and four for each key. */
     private static final int MIN_PLACES = 256;
 
     private static final int PLACES_PER_KEY = 4;
 
-    /** Hashes by their marks, in open addressing; 0 is a free place. Read without a lock: whoever misses asks again. */
+    /**
+     * An open-addressing table of hashes, indexed by their marks; 0 is a free slot. It is read without a lock, and a
+     * miss is checked again under the lock.
+     */
     private volatile long[] table = new long[MIN_PLACES];
 
     /** Marks are from 0 to {@link Long#MAX_VALUE}; those above the bound are not kept. */
@@ -58,7 +61,7 @@ public final class KeySample {
         }
     }
 
-    /** Notes a key's hash. */
+    /** Adds a key's hash to the sample. */
     void see(long hash) {
         long mark = mark(hash);
         if (mark <= bound && !holds(table, hash, mark)) {
@@ -85,7 +88,7 @@ public final class KeySample {
 
     private synchronized void add(long hash, long mark) {
         if (hash == 0 || mark > bound || holds(table, hash, mark)) {
-            return; // The one key in 2⁶⁴ whose hash is the mark of a free place is left out.
+            return; // The one key in 2⁶⁴ whose hash looks like a free slot is left out.
         }
         if ((size + 1) * PLACES_PER_KEY > table.length) {
             if (size == MAX_KEYS) {
@@ -100,7 +103,7 @@ public final class KeySample {
         size++;
     }
 
-    /** Goes on with so many places, and the keys whose marks are not above the bound. */
+    /** Rebuilds the table with this many slots, and keeps the keys whose marks are not above the bound. */
     private void keep(int places) {
         long[] kept = new long[places];
         int count = 0;
@@ -133,7 +136,7 @@ public final class KeySample {
         return new Snapshot(bound, hashes());
     }
 
-    /** About how many different keys there have been; exact as long as all are kept. */
+    /** Estimates the number of distinct keys. It is exact until the sample is full. */
     public synchronized long distinct() {
         return estimate(size, bound);
     }

@@ -9,7 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a message that is hashed: a header, a property, or else its own routing key, whichever keys its CC header adds.
+ * The part of a message that is hashed: a header, a property, or else its routing key. Keys in a CC header are never
+ * hashed.
  *
  * @param property message_id, correlation_id or timestamp
  */

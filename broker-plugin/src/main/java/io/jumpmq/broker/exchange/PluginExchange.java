@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A type of exchange that a plugin brings. What it throws names the plugin, and where it routes hurts the message alone; what
- * it keeps is wrapped so that it can be kept on while the plugin is missing.
+ * Wraps an exchange type of a plugin. Its errors name the plugin, and an error during routing fails only that message.
+ * Its state is wrapped in a {@link KeptState}, so that it survives while the plugin is missing.
  */
 public final class PluginExchange implements ExchangeType {
     private final ExchangeType type;
@@ -25,15 +25,15 @@ public final class PluginExchange implements ExchangeType {
     private final String plugin;
     private final Failures failures;
 
-    /** Told of each message that a plugin could not route. Any thread. */
+    /** Is notified of each message that a plugin could not route, on any thread. */
     public interface Failures {
         void routingFailed(String type, Throwable failure);
     }
 
     /**
-     * A type of this plugin.
+     * Wraps a plugin's type.
      *
-     * @throws RuntimeException what the type throws when it is asked what it is
+     * @throws RuntimeException if the type throws when it is asked for its name or properties
      */
     public PluginExchange(ExchangeType type, String plugin, Failures failures) {
         this.type = type;
@@ -73,7 +73,7 @@ public final class PluginExchange implements ExchangeType {
         });
     }
 
-    /** Whatever a plugin throws: it may be built against classes that are missing, or run out of stack. */
+    /** Catches errors too, because a plugin may refer to missing classes or overflow the stack. */
     private <R> R attempt(String what, Supplier<R> action) {
         try {
             return action.get();
@@ -116,7 +116,7 @@ public final class PluginExchange implements ExchangeType {
             try {
                 router.route(message, routingKey, found);
             } catch (AmqpException e) {
-                throw e; // The message makes no sense, which it was asked about.
+                throw e; // The message itself is malformed, so this is not the plugin's fault.
             } catch (RuntimeException | LinkageError | AssertionError | StackOverflowError e) {
                 failures.routingFailed(name, e);
                 throw new AmqpException(

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last changes of one ring, each by what the ring was before it: what it was afterwards is what it was before the next.
- * Written on the catalog's loop, read by any thread.
+ * The last changes of one ring. Each entry stores the state before its change, which is also the state after the
+ * previous one. The catalog's loop writes it, and any thread may read it.
  */
 public final class RingHistory {
     /** The most changes that are kept. */
@@ -19,17 +19,17 @@ public final class RingHistory {
     private final Deque<Kept> kept = new ArrayDeque<>();
 
     /**
-     * A change that was to come.
+     * The record of a change, taken just before it was applied.
      *
-     * @param atMillis when it was made, in milliseconds since 1970
-     * @param user whose it was; empty: the broker's own
+     * @param atMillis its time in milliseconds since 1970
+     * @param user who made it; empty if the broker did
      */
     public record Note(long atMillis, String user, RingState<RingMember> before) {}
 
-    /** A change that was made; the rest as for a {@link Note}. */
+    /** An applied change, with the time and user of its {@link Note}. */
     public record Entry(long atMillis, String user, RingChange<RingMember> change) {}
 
-    /** A note, and what it has come to: a change is looked at often, and costs most at the first look. */
+    /** A note with its cached change, which is costly to compute and is read often. */
     private static final class Kept {
         private final Note note;
         private @Nullable RingChange<RingMember> change;
@@ -55,18 +55,18 @@ public final class RingHistory {
         kept.addFirst(new Kept(note));
     }
 
-    /** What is kept, the newest first. */
+    /** All notes, the newest first. */
     synchronized List<Note> notes() {
         return kept.stream().map(one -> one.note).toList();
     }
 
-    /** All that is kept of what has led to this state, the newest first. */
+    /** The recorded changes that led to this state, the newest first. */
     synchronized List<Entry> entries(RingState<RingMember> now) {
         List<Entry> entries = new ArrayList<>();
         RingState<RingMember> after = now;
         for (Kept one : kept) {
             Note note = one.note;
-            // Not, when the change is just about to be made.
+            // Skips the note of a change that has not been applied yet.
             if (note.before.epoch() < after.epoch()) {
                 entries.add(new Entry(note.atMillis, note.user, one.change(after)));
                 after = note.before;

@@ -7,10 +7,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A destination on a ring, and how many messages went its way. Equal when the destinations are.
+ * A destination on a ring, with the number of messages routed to it. Members are equal if their destinations are.
  *
- * <p>A member that has left the ring stays in its history. From then on it refers to its destination only weakly, so that the
- * history keeps no deleted queue or exchange in the heap.
+ * <p>A member that has left the ring stays in its history. From then on it refers to its destination only weakly, so
+ * that the history keeps no deleted queue or exchange in the heap.
  */
 public final class RingMember {
     private record Past(WeakReference<Destination> destination, Gone gone) {}
@@ -23,7 +23,6 @@ public final class RingMember {
 
     private @Nullable Past past;
 
-    /** A member nothing has been routed to. */
     public RingMember(Destination destination) {
         this.hash = destination.hashCode();
         this.current = destination;
@@ -53,7 +52,7 @@ public final class RingMember {
         current = null;
     }
 
-    /** Messages that went to it, those of earlier epochs among them. */
+    /** Counts the messages routed to this member, including those of earlier epochs. */
     public EpochCounter routed() {
         return routed;
     }

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the destinations of one message, each once, in the order found. Meant to be used again and again by one thread.
+ * Collects the destinations of one message, each once, in the order found. One thread reuses it for each message.
  *
- * @param <D> what is collected
+ * @param <D> the type of the destinations
  */
 public final class RouteBuffer<D> implements Consumer<D> {
     private static final int LINEAR = 16;
@@ -20,7 +20,9 @@ public final class RouteBuffer<D> implements Consumer<D> {
     private int offers;
     private @Nullable D lastOffered;
 
-    /** Made when there are many for the first time: each channel has buffers, and most never need it. */
+    /**
+     * Created only when a message first has many destinations, because each channel has buffers and most never need it.
+     */
     private @Nullable Set<Object> seen;
 
     /** Adds a destination unless it is there. Returns whether it is new. */
@@ -56,12 +58,12 @@ public final class RouteBuffer<D> implements Consumer<D> {
         add(destination);
     }
 
-    /** Changes with each that is added, new or not. */
+    /** Counts the calls of {@link #add}, including those for duplicates. */
     public int offers() {
         return offers;
     }
 
-    /** The last one that was added, new or not. */
+    /** The destination of the last call of {@link #add}, even if it was a duplicate. */
     public @Nullable D lastOffered() {
         return lastOffered;
     }

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * To all destinations whose binding key, a pattern, fits the routing key. Both are words between dots; {@code *} stands for
- * one word, {@code #} for any number of them, none included.
+ * Routes to all destinations whose binding pattern matches the routing key. Both consist of words separated by dots.
+ * {@code *} matches one word, and {@code #} matches zero or more.
  */
 public final class TopicExchange implements ExchangeType {
     @Override
@@ -107,10 +107,10 @@ public final class TopicExchange implements ExchangeType {
             }
         }
 
-        /** Behind a {@code #}: it may have taken any number of the words that are left. */
+        /** Continues after a {@code #}, which may match any number of the remaining words. */
         private static void matchAny(Node any, List<KeyBytes> words, int depth, Consumer<Destination> found) {
             if (any.children.isEmpty()) {
-                any.destinations.addTo(found); // Nothing follows: it takes them all.
+                any.destinations.addTo(found); // The pattern ends here, so the # matches all remaining words.
                 return;
             }
             for (int rest = depth; rest <= words.size(); rest++) {

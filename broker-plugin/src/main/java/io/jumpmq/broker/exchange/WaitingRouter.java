@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In the place of a router whose type is not there: its plugin is missing. Routes nothing, and keeps all that the router will
- * have to know when it is back.
+ * A placeholder for the router of a missing plugin. It routes nothing, and records the binding changes that the router
+ * will need when the plugin is installed again.
  */
 public final class WaitingRouter implements Router {
     private byte @Nullable [] state;

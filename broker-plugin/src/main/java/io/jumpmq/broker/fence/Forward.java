@@ -24,11 +24,11 @@ final class Forward implements Publication.Settlement {
     /** The targets that have given their final answer in an earlier attempt, and must not get the message again. */
     private List<Target> answered = List.of();
 
-    // Those of the current attempt, and what each was sent.
+    // The targets of the current attempt, and what each was sent.
     private Target[] targets = Route.NO_TARGETS;
     private Publication[] sent = NOT_SENT;
 
-    /** Those of them that have refused its route or are deleted. The next route replaces them. */
+    /** The current targets that have refused the message's route or are deleted. The next route replaces them. */
     private List<Target> lacking = List.of();
 
     private boolean isRefused;
@@ -60,7 +60,7 @@ final class Forward implements Publication.Settlement {
         return open > 0 && !Arrays.equals(targets, remaining(router.apply(message())));
     }
 
-    /** @param version all but the targets' epochs */
+    /** @param version the route's version, to which each target adds its own epoch */
     void sendTo(Target[] newTargets, RouteVersion version, Loop loop) {
         targets = newTargets;
         open = targets.length;

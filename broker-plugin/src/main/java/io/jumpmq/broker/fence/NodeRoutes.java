@@ -8,7 +8,7 @@ import io.jumpmq.broker.queue.port.RouteVersion;
 
 /** A node's catalog. It receives every change without asking, so to catch up is to wait. */
 public record NodeRoutes(CatalogActor commands) implements RouteSource {
-    /** As long as publishes wait for a failover. */
+    /** Equal to the time that publishes wait for a failover. */
     private static final long TIMEOUT_MILLIS = 30_000;
 
     private static final long MAX_POLL_MILLIS = 64;

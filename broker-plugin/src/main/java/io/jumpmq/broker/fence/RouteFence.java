@@ -30,9 +30,9 @@ public final class RouteFence {
     private enum State {
         /** New messages are sent, as long as the routes have not changed. */
         OPEN,
-        /** The routes have changed, and those in flight have yet to be compared. */
+        /** The routes have changed, and the messages in flight have yet to be compared with them. */
         CHANGED,
-        /** Nothing is sent until all in flight are answered. */
+        /** Nothing is sent until all messages in flight are answered. */
         FLUSHING,
         /** As {@link #FLUSHING}; then the refused ones are sent, once the catalog has caught up. */
         REFUSED

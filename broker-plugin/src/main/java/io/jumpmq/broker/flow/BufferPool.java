@@ -124,7 +124,7 @@ public final class BufferPool {
         private long progressBytes;
         private int idleSeconds;
 
-        // Since the last call of stalls().
+        // Whether it has asked for memory since the last call of stalls().
         private boolean hasAsked;
         private boolean isExcused;
 

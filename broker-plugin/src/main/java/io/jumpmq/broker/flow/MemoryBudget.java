@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * consumers never block publishers.
  */
 public final class MemoryBudget {
-    /** What a queue keeps at hand when memory gets short. */
+    /** The bytes of messages that a queue keeps in memory when memory is short. */
     private static final long SOME_BYTES = 256 << 10;
 
     /** The most that one queue keeps in memory. More makes it no faster, and the collector has to copy it. */
@@ -64,11 +64,11 @@ public final class MemoryBudget {
     }
 
     /**
-     * A budget of so many bytes; none at all has all publishers wait.
+     * Creates a budget. A limit of 0 blocks all publishers.
      *
-     * @param connectionBytes how much of it connections may hold
-     * @param messageBytes what one connection may hold at least, so that the largest message fits
-     * @param onSpent called by whichever thread has gone beyond it
+     * @param connectionBytes the part of it that connections may hold
+     * @param messageBytes what one connection may always hold, so that the largest message fits
+     * @param onSpent called by the thread that exceeds the limit
      */
     public MemoryBudget(long limitBytes, long connectionBytes, long messageBytes, int loops, Runnable onSpent) {
         requireNotNegative(limitBytes);
@@ -83,12 +83,12 @@ public final class MemoryBudget {
         ids.follow(limitBytes);
     }
 
-    /** What connections hold of it. */
+    /** The part of the budget that connections hold. */
     public ConnectionMemory connections() {
         return connections;
     }
 
-    /** What one connection may hold at least. */
+    /** What one connection may always hold. */
     long messageBytes() {
         return messageBytes;
     }
@@ -104,12 +104,12 @@ public final class MemoryBudget {
         return alarmChanges;
     }
 
-    /** Beyond which publishers wait. */
+    /** The limit above which publishers are blocked. */
     public long limitBytes() {
         return limitBytes;
     }
 
-    /** Lets messages take so much from now on; nothing at all has all publishers wait. Any thread. */
+    /** Sets the limit, from any thread. A limit of 0 blocks all publishers. */
     public void limit(long bytes) {
         requireNotNegative(bytes);
         limitBytes = bytes;
@@ -117,7 +117,7 @@ public final class MemoryBudget {
         add(0);
     }
 
-    /** Notes that a queue, or a connection, holds so much more, or less if it is negative. Any thread. */
+    /** Adds to the memory that queues and connections hold, from any thread. A negative amount releases memory. */
     public void add(long bytes) {
         long held = otherBytes.addAndGet(bytes) + Math.max(0, deliveryBytes.get() - reserveBytes);
         boolean before = spent;
@@ -225,7 +225,7 @@ public final class MemoryBudget {
         return reserveBytes + unused - deliveryBytes.get();
     }
 
-    /** Beyond which queues page out. Message ids do not count towards it. */
+    /** The threshold above which queues page out. Message ids do not count towards it. */
     private long atHandBytes() {
         long available = Math.max(0, limitBytes - ids.heldBytes());
         long wanted = Math.max(Math.max(2, loops) * QUEUE_BYTES, available / RESIDENT_DIVISOR);
@@ -239,7 +239,8 @@ public final class MemoryBudget {
 
     private long keepBytes(long held, long limit) {
         if (limit == 0) {
-            // Publishers are stopped so that queues drain, which they should not do a message at a time.
+            // Publishers are blocked so that queues can empty, and that would be slow with one message in memory at a
+            // time.
             return SOME_BYTES;
         }
         long atHand = atHandBytes();
@@ -251,7 +252,7 @@ public final class MemoryBudget {
         return spent;
     }
 
-    /** What queues and connections hold, as far as they have told. Any thread. */
+    /** The memory that queues and connections have reported. Any thread may read it. */
     public long heldBytes() {
         return otherBytes.get() + deliveryBytes.get();
     }

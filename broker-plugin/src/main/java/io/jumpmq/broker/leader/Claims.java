@@ -65,7 +65,7 @@ final class Claims {
         return attempts;
     }
 
-    /** The deliveries of a broken lane. */
+    /** The deliveries that were in flight on a lane that has broken. */
     List<Delivery> outstanding(Resumption.Replaced replaced) {
         List<Delivery> all = new ArrayList<>(replaced.deliveries());
         all.addAll(core.heldBy(replaced.holder()));

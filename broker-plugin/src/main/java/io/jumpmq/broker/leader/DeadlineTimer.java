@@ -4,7 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
 
-/** Keeps one timer for a queue's next deadline. On the queue's loop. */
+/** Keeps one timer for a queue's next deadline. It runs on the queue's loop. */
 final class DeadlineTimer {
     private static final long NEVER = Long.MAX_VALUE;
 

@@ -48,7 +48,8 @@ final class ForwardCredit {
         void unblock() {
             awaited -= isStalled ? 0 : 1;
             isBlocked = false;
-            isStalled &= loop.nowMillis() - blockedMillis >= STALL_MILLIS; // Until it grants promptly again.
+            isStalled &= loop.nowMillis() - blockedMillis
+                    >= STALL_MILLIS; // The target stays stalled until it grants credit promptly again.
             onCredit.run();
         }
     }

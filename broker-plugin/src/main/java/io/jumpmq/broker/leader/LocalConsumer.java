@@ -12,7 +12,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer of a local queue. What its queue says on its own loop is sent to the subscriber's. */
+/** A consumer of a local queue. It passes the queue's calls from the queue's loop to the subscriber's loop. */
 final class LocalConsumer implements ConsumerEndpoint {
     private final Loop ownerLoop;
     private final Loop loop;

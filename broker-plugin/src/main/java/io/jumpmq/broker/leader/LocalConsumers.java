@@ -34,14 +34,14 @@ final class LocalConsumers {
         this.deletion = deletion;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     long nextNumber() {
         return lastNumber.incrementAndGet();
     }
 
     void subscribe(long number, LocalConsumer consumer) {
         ConsumeOutcome outcome = deletion.isOpen() ? core.check(consumer.consumer()) : whyClosed();
-        consumer.subscribed(outcome); // Before the first delivery.
+        consumer.subscribed(outcome); // The subscriber must get this answer before its first delivery.
         if (outcome == ConsumeOutcome.ACCEPTED) {
             byNumber.put(number, consumer);
             core.add(consumer.consumer(), loop.nowMillis());

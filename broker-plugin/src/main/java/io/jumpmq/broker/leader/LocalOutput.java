@@ -36,9 +36,9 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     private final QueueDeletion deletion;
 
     /**
-     * Creates the core, too. Its {@code x-expires} counts from the update with which it starts.
+     * Creates the queue's core too. Its {@code x-expires} counts from the first update.
      *
-     * @param wake has the core tick soon
+     * @param wake schedules a tick of the core
      */
     LocalOutput(LeaderContext leader, QueueMemory memory, MessageLog log, Runnable wake) {
         this.context = leader.node();

@@ -64,7 +64,7 @@ final class QueueDeletion {
 
     private State state = State.OPEN;
 
-    /** Counts the times that the queue fell out of use, so that a timer can recognise that it is outdated. */
+    /** Counts the times that the queue became unused, so that a timer can recognize that it is outdated. */
     private int disuses;
 
     /** Set while the last consumer of an auto-delete queue leaves. */
@@ -129,7 +129,7 @@ final class QueueDeletion {
         });
     }
 
-    /** The core has fallen out of use. If its last consumer has left, {@link #consumersLeft} follows. */
+    /** The queue has become unused. If its last consumer has left, {@link #consumersLeft} follows. */
     void unused(UnusedReason reason) {
         if (reason == UnusedReason.EXPIRED) {
             deleteIfStillUnused(reason, disuses);

@@ -16,8 +16,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Keeps elastic queues and older nodes out of one cluster. An older node takes {@code x-elastic} for an unknown argument and declares a
- * plain queue, so all nodes must decide likewise while it is a member; and it cannot read the policy keys or the members' weights.
+ * Keeps elastic queues and older nodes out of one cluster. An older node ignores {@code x-elastic} and declares a plain
+ * queue, so all nodes must do the same while it is a member. It also cannot read the policy keys or the members'
+ * weights.
  */
 public final class ElasticUpgrade {
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has elastic queues. */
@@ -93,7 +94,10 @@ public final class ElasticUpgrade {
         return !Collections.disjoint(policy.definition().keySet(), ElasticArguments.POLICY_KEYS);
     }
 
-    /** A node that was alone so far may have elastic queues although its cluster's catalog version is still low. */
+    /**
+     * Refuses an older node if elastic queues exist. A formerly standalone node may have them although its catalog
+     * version is still low.
+     */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesThem)) {
             throw AdmissionRefusal.unsupported(command, "elastic queues");

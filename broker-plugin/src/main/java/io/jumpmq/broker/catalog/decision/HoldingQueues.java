@@ -23,8 +23,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Decides about the quorum queues in which delayed exchanges keep their pending messages. Such a queue comes and goes with its exchange.
- * Replication treats it like any other; clients, policies and limits do not reach it.
+ * Decides about the quorum queues in which delayed exchanges keep their pending messages. Such a queue is created and
+ * deleted with its exchange. It is replicated like any other queue, but clients, policies and limits do not see it.
  */
 final class HoldingQueues {
 
@@ -66,7 +66,7 @@ final class HoldingQueues {
                 vhost.name(), HoldingNames.nameFor(exchange), id, true, false, leaderNode, null, arguments);
     }
 
-    /** Empty holding queues for the exchanges that these changes, which forget a node, would leave without one. */
+    /** Declares empty holding queues for the exchanges that lose theirs when these changes remove a node. */
     List<Change> replace(List<Change> changes, NodeId forgotten) {
         Incarnation leaderNode = catalog.startedMembers().stream()
                 .filter(node -> !node.equals(forgotten))

@@ -109,7 +109,7 @@ final class NodeLifecycle {
         return changes;
     }
 
-    /** Deletes the queues that do not outlive the incarnations before {@code next}, and those transient exchanges that match. */
+    /** Deletes the transient queues of the incarnations before {@code next}, and the transient exchanges that match. */
     private List<Change> endBefore(Incarnation next, Removal removal, Predicate<ExchangeRecord> ends) {
         List<Change> staying = new ArrayList<>();
         for (VirtualHost vhost : catalog.inOrder()) {
@@ -204,7 +204,10 @@ final class NodeLifecycle {
                 .forEach(removal::exchange);
     }
 
-    /** The rule of a single node, and of a cluster until its last member is upgraded. */
+    /**
+     * Whether transient exchanges are deleted when their node restarts: on a single node, and in a cluster until its
+     * last member is upgraded.
+     */
     private boolean exchangesEndWithTheirNode() {
         return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE;
     }

@@ -56,12 +56,15 @@ public final class OptionUpgrade {
         }
     }
 
-    /** A node that was alone so far may use the options although its cluster's catalog version is still low. */
+    /**
+     * Refuses an older node if the options are in use. A formerly standalone node may use them although its catalog
+     * version is still low.
+     */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (catalog.vhosts().stream().anyMatch(vhost -> isUnreadable(vhost, command.catalogVersion()))) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
-        // While an older node is a member, it would decide otherwise.
+        // An older member would decide this command differently.
         if (command.catalogVersion() < AUTO_BALANCE
                 && catalog.cluster().allKnow(AUTO_BALANCE)
                 && catalog.vhosts().stream().anyMatch(OptionUpgrade::usesAuto)) {

@@ -54,8 +54,8 @@ final class QueueLocator {
     }
 
     /**
-     * The leader and its followers, those that are down last. A majority goes to available nodes, so that the queue
-     * works at once. For the rest the zone counts first, since the placement outlasts an outage.
+     * Chooses the leader and its followers, with nodes that are down last. A majority goes to available nodes, so that
+     * the queue works at once. For the other replicas the zone matters more, since the placement outlasts an outage.
      */
     private List<NodeId> nodes(NodeId leader, Zones zones, int size) {
         Comparator<NodeId> byAvailability = catalog.cluster().availability().bestFirst();
@@ -111,7 +111,10 @@ final class QueueLocator {
         return argument == null ? policy.text(key) : argument;
     }
 
-    /** Of several such the one where it is declared, else the first by id: each node finds the same. */
+    /**
+     * The node that leads the fewest queues. Ties go to the declaring node, and then to the lowest id, so that every
+     * node chooses the same.
+     */
     private Incarnation leastOccupied(Incarnation here) {
         return catalog.cluster().members().stream()
                 .map(Member::id)

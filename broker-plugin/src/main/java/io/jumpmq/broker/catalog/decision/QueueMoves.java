@@ -23,7 +23,7 @@ final class QueueMoves {
         this.catalog = catalog;
     }
 
-    /** A queue is to go to another node; nothing happens if it is there, or on its way there. */
+    /** Starts to move a queue. Nothing changes if the queue is on that node or already moving there. */
     List<Change> begin(QueueRecord queue, NodeId to) {
         catalog.cluster().requireMember(to);
         if (queue.leaderNode().node().equals(to)) {
@@ -50,7 +50,7 @@ final class QueueMoves {
         return new AmqpException(ReplyCode.PRECONDITION_FAILED, why);
     }
 
-    /** A node has done its part. Whatever it says of another move comes too late. */
+    /** Records that a node has completed a step. A report about an earlier move is ignored. */
     List<Change> step(QueueRecord queue, Command.StepMove command) {
         QueueMove move = queue.move();
         if (move == null || queue.site().id() != command.home()) {
@@ -60,7 +60,10 @@ final class QueueMoves {
         return move.equals(next) ? List.of() : List.of(placed(queue, queue.site(), next));
     }
 
-    /** A node is lost: what was to go there stays where it is, and what was to come from there is lost with it. */
+    /**
+     * Handles a lost node. A queue that was moving to it stays where it is, and messages that were still to come from
+     * it are lost.
+     */
     static List<Change> without(VirtualHost vhost, NodeId lost) {
         List<Change> changes = new ArrayList<>();
         for (QueueRecord queue : vhost.queuesInOrder()) {
@@ -74,7 +77,10 @@ final class QueueMoves {
         return changes;
     }
 
-    /** A node has begun anew: what came from there, of queues that do not outlive their node, has ended with its life. */
+    /**
+     * Handles a restarted node. A transient queue that was moving away from it has lost the messages that were still
+     * there.
+     */
     static List<Change> withoutEnded(VirtualHost vhost, Incarnation now) {
         List<Change> changes = new ArrayList<>();
         for (QueueRecord queue : vhost.queuesInOrder()) {

@@ -77,7 +77,7 @@ final class ReplicaDraft {
         return replicas / 2 + 1;
     }
 
-    // What leaders, candidates and the controller ask for.
+    // Requests of leaders, candidates and the controller.
 
     void grant(ReplicaRequest request) {
         NodeId node = request.node();
@@ -152,9 +152,9 @@ final class ReplicaDraft {
         }
     }
 
-    // What happens to nodes.
+    // Node events.
 
-    /** Other nodes are down or cut off than before. */
+    /** Reacts to a change in the nodes that are down or cut off. */
     void failOver() {
         replaceLostLeader();
         availability.down().forEach(this::removeFromSync);
@@ -215,7 +215,7 @@ final class ReplicaDraft {
                 .toList();
     }
 
-    /** The candidate that has got furthest has every safe record if any of those compared has. */
+    /** If any compared candidate has every safe record, the most advanced one has them too. */
     private void electFurthest(List<Candidate> compared) {
         Comparator<Candidate> furthestFirst =
                 Comparator.comparing(Candidate::progress).reversed().thenComparing(Candidate::node, bestLeaderFirst());
@@ -231,7 +231,7 @@ final class ReplicaDraft {
                 restartEpoch = epoch;
             }
         } else if (!isQuorum) {
-            mayHaveLostData(node); // Its transient messages.
+            mayHaveLostData(node); // The restart has lost its transient messages.
         }
         failOver();
     }
@@ -253,13 +253,13 @@ final class ReplicaDraft {
         }
         NodeId remaining = replicas.get(0).node();
         if (isQuorum) {
-            lead(remaining); // In name only, for it is not in sync.
+            lead(remaining); // It cannot serve as leader, because it is not in sync.
         } else {
             force(remaining); // A classic queue keeps what its move has copied.
         }
     }
 
-    // What operators ask for; ReplicaOperations has checked it.
+    // Operators' commands, which ReplicaOperations has already checked.
 
     void add(NodeId node) {
         replicas.add(new Replica(node, plan.newStoreId(), 1));
@@ -291,7 +291,7 @@ final class ReplicaDraft {
         isMove = true;
     }
 
-    /** The queue stays as it was before a move or a transfer was asked for. */
+    /** Restores the state from before a move or a leadership transfer was requested. */
     void cancelHandOver() {
         NodeId target = successor;
         if (isMove && target != null && canSpare(target)) {
@@ -315,9 +315,10 @@ final class ReplicaDraft {
         isMove = false;
     }
 
-    // What follows from any change.
-
-    /** The new set; it has the old version if nothing has changed. */
+    /**
+     * Applies the consequences of all changes, and returns the new set. It keeps the old version if nothing has
+     * changed.
+     */
     ReplicaSet finish() {
         chooseCandidate();
         if (!inSync.contains(leader.node())) {
@@ -379,7 +380,7 @@ final class ReplicaDraft {
                 preferred);
     }
 
-    /** The follower in sync that is the best leader, of those that qualify. */
+    /** The best in-sync follower to become the leader, among those that qualify. */
     private Optional<NodeId> best(Predicate<NodeId> qualifies) {
         return inSync.stream()
                 .filter(node -> !leads(node) && qualifies.test(node))

@@ -104,7 +104,7 @@ final class ReplicaPlan {
         return this;
     }
 
-    // For the drafts.
+    // The methods from here on serve ReplicaDraft.
 
     NodeAvailability availability() {
         return availability;

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Decides the commands that end {@linkplain RingWait drains}: because they have finished, have timed out or are released. */
+/**
+ * Decides the commands that end {@linkplain RingWait ring waits} that have finished, have timed out or are released.
+ */
 final class RingWaitEndings {
     private RingWaitEndings() {}
 
@@ -63,7 +65,7 @@ final class RingWaitEndings {
         return new Change.OrderLost(vhost.name(), ringWait.exchange(), lost);
     }
 
-    /** Records the loss of order once for each ring change, and then ends the drains. */
+    /** Records the loss of order once for each ring change, and then ends the waits. */
     private static List<Change> giveUp(VirtualHost vhost, Map<RingWait, Cause> causes) {
         List<Change> changes = new ArrayList<>();
         Set<Long> epochs = new HashSet<>();

@@ -32,7 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Decides what becomes of the exchanges, queues and bindings of a virtual host. Changes nothing. */
+/** Decides the commands about the exchanges, queues and bindings of a virtual host. It changes no state. */
 final class Topology {
     private static final String RESERVED = "amq.";
 
@@ -86,13 +86,13 @@ final class Topology {
         if (!types.delays(declare.type())) {
             return List.of(declared);
         }
-        List<Change> changes =
-                new ArrayList<>(holding.declare(vhost, declare)); // First, since publishers see each change.
+        List<Change> changes = new ArrayList<>(holding.declare(
+                vhost, declare)); // The holding queue comes first, since publishers see each change at once.
         changes.add(declared);
         return changes;
     }
 
-    /** Lets a type of exchange refuse what makes no sense to it. */
+    /** Runs an exchange type's validation, and reports its refusal to the client. */
     private static void accept(Runnable question) {
         try {
             question.run();
@@ -167,7 +167,7 @@ final class Topology {
                 declare.exclusive() ? declare.connection() : null,
                 declare.arguments(),
                 knowsElastic && ElasticArguments.asksForIt(declare.arguments()));
-        QueueArguments.settings(declared, EffectivePolicy.NONE, Map.of()); // Refuses what makes no sense.
+        QueueArguments.settings(declared, EffectivePolicy.NONE, Map.of()); // Throws if an argument is invalid.
         OptionUpgrade.requireValid(declared, cluster);
         return List.of(declared);
     }
@@ -182,7 +182,7 @@ final class Topology {
         }
     }
 
-    /** Arguments that leave out the queue's type mean a classic one. */
+    /** Arguments without a queue type mean a classic queue. */
     private static FieldTable typed(FieldTable arguments) {
         LongString type = new LongString("classic".getBytes(UTF_8));
         return type.equals(arguments.get(QueueArguments.TYPE)) ? arguments.without(QueueArguments.TYPE) : arguments;
@@ -202,7 +202,7 @@ final class Topology {
                         vhost.name(), bind.source(), bind.kind(), bind.destination(), bind.key(), bind.arguments()));
     }
 
-    /** Not every command comes from a client: what AMQP cannot carry, no client could ever name. */
+    /** The HTTP API could create a name that is too long for AMQP, and no client could then use it. */
     static void requireShort(String what, String text) {
         if (!ShortString.fits(text)) {
             throw new AmqpException(
@@ -235,7 +235,7 @@ final class Topology {
                 : new Removal().queue(queue).changes();
     }
 
-    /** Everything that is in a virtual host. */
+    /** Deletes the contents of a virtual host. */
     static List<Change> empty(VirtualHost vhost) {
         Removal removal = new Removal();
         vhost.queuesInOrder().forEach(removal::queue);

@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps negative delivery limits out of a cluster until all its nodes know them. An older node refuses such a declaration, so all
- * nodes must decide likewise; and it cannot even read such a policy, so that must not be proposed.
+ * Keeps negative delivery limits out of a cluster until all its nodes support them. An older node refuses such a
+ * declaration, so all nodes must refuse it. It cannot read such a policy at all, so the policy must not be proposed.
  */
 public final class UnlimitedDeliveries {
     /** The first {@linkplain ClusterRecord#version catalog version} that has them. */

@@ -27,7 +27,7 @@ public final class Zones {
         this.tag = named.isEmpty() || cluster.version() < ClusterRecord.ZONES ? null : named;
     }
 
-    /** Those of an existing queue. */
+    /** Returns the zones for an existing queue. */
     public static Zones of(QueueRecord queue, ClusterRecord cluster) {
         return new Zones(
                 cluster, queue.arguments(), queue.policy(), queue.leaderNode().node());

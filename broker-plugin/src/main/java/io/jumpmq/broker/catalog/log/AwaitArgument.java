@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The argument {@code x-await} of declarations and bindings: whether the answer waits for this node alone, {@code self}, or for {@code all}
- * that are alive. It is about the answer, so that nothing of it is kept.
+ * The argument {@code x-await} of declarations and bindings. It says whether the answer waits only for this node
+ * ({@code self}) or for {@code all} live nodes. It affects only the answer, so it is not stored.
  */
 final class AwaitArgument {
     private static final String NAME = "x-await";
@@ -29,17 +29,17 @@ final class AwaitArgument {
     private Scope scope;
 
     /**
-     * Reads it and takes it away.
+     * Reads the argument and removes it from the commands.
      *
-     * @param scope what counts where it is not given
-     * @throws AmqpException when it says something else
+     * @param scope the default
+     * @throws AmqpException if the value is invalid
      */
     AwaitArgument(List<Command> commands, Scope scope) {
         this.scope = scope;
         commands.forEach(command -> this.commands.add(without(command)));
     }
 
-    /** Whether a command has it. */
+    /** Whether a command has the argument. */
     static boolean isGiven(Command command) {
         return arguments(command).has(NAME);
     }
@@ -55,7 +55,7 @@ final class AwaitArgument {
         return command instanceof Command.Unbind unbind ? unbind.arguments() : FieldTable.EMPTY;
     }
 
-    /** The commands as the catalog gets them. */
+    /** The commands without the argument. */
     List<Command> commands() {
         return commands;
     }

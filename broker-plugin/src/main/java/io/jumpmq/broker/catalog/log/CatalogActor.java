@@ -59,7 +59,10 @@ public final class CatalogActor implements CatalogLog.Machine {
 
     private volatile Supplier<Optional<String>> olderRouter = Optional::empty;
 
-    /** Changes are being made; when it stays so, the catalog is half changed, and nothing may build on it. */
+    /**
+     * True while changes are applied. If it stays true after an exception, the catalog is half changed and must not be
+     * used.
+     */
     private boolean applying;
 
     public CatalogActor(
@@ -108,9 +111,9 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Makes the catalog again from what was recorded. On its loop, before anything else.
+     * Rebuilds the catalog from its stored changes. Call it on the catalog's loop, before anything else.
      *
-     * @throws RecoveryException when a change makes no sense
+     * @throws RecoveryException if a change cannot be applied
      */
     public void recover(List<Change> changes, long highestQueue) {
         try {
@@ -121,7 +124,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         catalog.reserveQueueIds(highestQueue);
     }
 
-    /** Queues of records from before nodes had identities are this one's: there was no other. */
+    /** A queue that was stored before nodes had identities belongs to this node, since there were no clusters then. */
     private Change adopted(Change change) {
         if (change instanceof Change.QueuePlaced placed && placed.home().node().equals(Incarnation.UNKNOWN)) {
             return new Change.QueuePlaced(
@@ -138,9 +141,9 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Carries out commands of which nothing need be recorded: a snapshot follows. On its loop, at the start.
+     * Executes commands at startup without recording them, because a snapshot follows. Call it on the catalog's loop.
      *
-     * @throws AmqpException when one is refused
+     * @throws AmqpException if a command is refused
      */
     public void prepare(List<Command> commands) {
         commands.forEach(command -> catalog.applyAll(Decisions.decide(catalog, command)));
@@ -158,8 +161,6 @@ public final class CatalogActor implements CatalogLog.Machine {
     public void noteProgress() {
         loop.noteProgress();
     }
-
-    // What is asked.
 
     private record Request(List<Command> commands, String user, boolean awaited, Consumer<CatalogLog.Outcome> answer) {
         void tell(CatalogLog.Outcome outcome) {
@@ -246,7 +247,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         return done;
     }
 
-    /** Reads what only the catalog's loop may see. Any thread. */
+    /** Runs a query on the catalog's loop. Any thread may call it. */
     public <R> CompletableFuture<R> look(Function<Catalog, R> question) {
         CompletableFuture<R> done = new CompletableFuture<>();
         loop.submit(
@@ -266,7 +267,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         from.send(loop, (Function<Catalog, R> asked) -> loop.send(from, answer, asked.apply(catalog)), question);
     }
 
-    /** What is answered when all nodes have it goes by itself: if they have not, what comes after it must not be done. */
+    /**
+     * A command that waits for all nodes is proposed alone, because the commands after it must not run if that wait
+     * fails.
+     */
     private void onSequence(Sequence asked) {
         int count = 0;
         while (count < asked.commands.size() && !AwaitArgument.isGiven(asked.commands.get(count))) {
@@ -382,12 +386,14 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Takes the log's answer to a proposal of this turn, from any thread. It holds the answer until the other loops have been handed
-     * what the change means for them, so that a client that reads it finds the effect everywhere.
+     * Wraps the callback for a proposal of this turn. The log may answer on any thread, and the wrapper holds the
+     * answer until the other loops have been sent the change's effects. A client that reads the answer therefore finds
+     * the effect on every loop.
      */
     private <T> Consumer<T> afterApplying(Consumer<T> then) {
         AtomicReference<Runnable> answer = new AtomicReference<>();
-        AtomicInteger awaited = new AtomicInteger(2); // The answer and the end of this turn, in any order.
+        AtomicInteger awaited =
+                new AtomicInteger(2); // Counts down for the answer and for the end of this turn, in any order.
         Runnable arrive = () -> {
             if (awaited.decrementAndGet() == 0) {
                 log.afterApplying(loop, Objects.requireNonNull(answer.get()));
@@ -405,7 +411,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         return text.length() > SHOWN ? text.substring(0, SHOWN) + "…" : text;
     }
 
-    // What the log asks.
+    // The methods of CatalogLog.Machine.
 
     @Override
     public void schedule(Runnable action, long delayMillis) {
@@ -442,7 +448,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         }
     }
 
-    /** What several commands come to, tried on a copy: each may build on the one before, and any may be refused. */
+    /**
+     * Decides several commands on a copy of the catalog, since each may depend on the one before, and any may be
+     * refused.
+     */
     private List<Change> rehearse(List<Command> commands) {
         Catalog copy = new Catalog(types, CatalogObserver.NONE);
         copy.applyAll(catalog.snapshot(), loop::noteProgress);

@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
  * and each computes the results.
  */
 public interface CatalogLog {
-    /** What a decision may add, in bytes. */
+    /** The most bytes that one decision may add. */
     long MAX_DECISION_BYTES = 64 << 20;
 
     /**
-     * Commands that are carried out together, or not at all.
+     * Commands that are executed together, or not at all.
      *
-     * @param user the requesting user; empty: the broker itself
+     * @param user the requesting user; empty for the broker itself
      * @param awaited whether a caller waits for the answer
-     * @param atMillis when it was asked for, in milliseconds since 1970: for what people read, and the same for all who
-     *     decide it
+     * @param atMillis the time of the request in milliseconds since 1970. It is only displayed, and is the same on all
+     *     nodes
      */
     record Batch(List<Command> commands, String user, boolean awaited, long atMillis) {
-        /** Each of its commands by itself. */
+        /** Splits this into one batch per command. */
         public List<Batch> each() {
             return commands.stream()
                     .map(command -> new Batch(List.of(command), user, awaited, atMillis))
@@ -38,19 +38,23 @@ public interface CatalogLog {
     }
 
     /**
-     * What comes of a batch.
+     * The result of deciding a batch.
      *
-     * @param changes in their order
-     * @param noted the same with notes for the histories of rings, which are left out where there is no room for them
-     * @param durable whether the answer has to wait until a loss of power would change nothing any more
+     * @param changes the changes in order
+     * @param noted the same changes with entries for ring histories, which are omitted if the disk has no space for
+     *     them
+     * @param durable whether the answer must wait until the changes are flushed
      */
     record Decision(List<Change> changes, List<Change> noted, boolean durable) {
-        /** Whether all of it takes something away, which is never refused for want of room. */
+        /** Whether all changes are removals, which are accepted on a full disk too. */
         public boolean isShrinking() {
             return changes.stream().allMatch(Change.Shrinking.class::isInstance);
         }
 
-        /** What it comes to if it adds more than any log keeps at once; else null. The same on every node. */
+        /**
+         * Returns the outcome if the decision exceeds {@link #MAX_DECISION_BYTES}, or else null. The result is the same
+         * on every node.
+         */
         public Outcome.@Nullable TooLarge tooLarge() {
             long mostBytes = changes.size() * (Integer.BYTES + (long) Change.MAX_BYTES);
             if (mostBytes <= MAX_DECISION_BYTES || isShrinking()) {
@@ -67,13 +71,13 @@ public interface CatalogLog {
     /** The catalog as the log's state machine. On the catalog's loop. */
     interface Machine {
         /**
-         * Decides a batch on the catalog as it is; changes nothing.
+         * Decides a batch on the current catalog, without changing it.
          *
-         * @throws RefusedCommandException when one of its commands is refused
+         * @throws RefusedCommandException if one of its commands is refused
          */
         Decision decide(Batch batch);
 
-        /** Makes the changes of a decision that is recorded. */
+        /** Applies the changes of a recorded decision. */
         void apply(List<Change> changes);
 
         /** The changes that lead to the present state. */
@@ -82,22 +86,21 @@ public interface CatalogLog {
         /** Long work on the catalog's loop calls this between its steps, so that the node's heartbeats go on. */
         default void noteProgress() {}
 
-        /** What there is. */
         Catalog catalog();
 
-        /** Has something run in about so long, on the catalog's loop. */
+        /** Runs an action on the catalog's loop after a delay. */
         void schedule(Runnable action, long delayMillis);
     }
 
-    /** What became of a proposal. */
+    /** The result of a proposal. */
     sealed interface Outcome {
-        /** It is recorded and applied. */
+        /** The batch is recorded and applied. */
         record Committed(List<Change> changes) implements Outcome {}
 
         /**
-         * It was refused; nothing has changed.
+         * The batch was refused, and nothing has changed.
          *
-         * @param index which of its commands the catalog refuses; -1: there is no room to record it
+         * @param index the position of the refused command; -1 if the disk is full
          */
         record Refused(int index, AmqpException reason) implements Outcome {}
 
@@ -110,19 +113,19 @@ public interface CatalogLog {
                             "the disk is full: nothing can be added until space is freed; deletions are still allowed"));
         }
 
-        /** No log keeps so much at once. */
+        /** The decision exceeds the size limit. */
         record TooLarge(long bytes, long limit) implements Outcome {}
 
-        /** Too few nodes can be reached to agree on it. */
+        /** Too few nodes are reachable to commit the batch. */
         record NoQuorum(String why) implements Outcome {}
 
         /** The batch was proposed, but no result arrived. It may still be committed. */
         record Unknown(String why) implements Outcome {}
 
         /**
-         * It is done, and was to be so on all live nodes before it is answered.
+         * The batch is committed, but some live nodes did not apply it in time although the caller asked for that.
          *
-         * @param behind the names of those that have not done it in time, and will
+         * @param behind the names of those nodes, which will apply it later
          */
         record NotEverywhere(List<String> behind) implements Outcome {}
 
@@ -152,7 +155,7 @@ public interface CatalogLog {
             return this instanceof Failed ? new AmqpException(ReplyCode.INTERNAL_ERROR, "INTERNAL_ERROR") : null;
         }
 
-        /** What it has changed; nothing when it failed. */
+        /** The applied changes; none after a failure. */
         default List<Change> changes() {
             return List.of();
         }
@@ -163,7 +166,7 @@ public interface CatalogLog {
         return false;
     }
 
-    /** Says whose order it keeps, before anything is proposed. */
+    /** Sets the state machine. Call it before anything is proposed. */
     void attach(Machine machine);
 
     /**
@@ -195,10 +198,10 @@ public interface CatalogLog {
     }
 
     /**
-     * Waits until all live nodes have made the changes that this one has, or too long. Called from {@link
+     * Waits until all live nodes have applied the changes that this one has, or until a timeout. Call it from {@link
      * #afterApplying}.
      *
-     * @param behind called once, on any thread, with the names of those that have not
+     * @param behind called once, on any thread, with the names of the nodes that have not
      */
     default void awaitOthers(Consumer<List<String>> behind) {
         behind.accept(List.of());

@@ -10,11 +10,10 @@ import java.io.IOException;
  */
 public interface CatalogRecorder {
     /**
-     * Writes a decision as one run of records, which come back together or not at all, and has it applied: with its notes if there
-     * is room for them.
+     * Writes a decision atomically and applies it. Its history entries are included if the disk has space for them.
      *
-     * @param decision with changes, and not {@linkplain CatalogLog.Decision#tooLarge too large}
-     * @return false: the disk has no room for it, and nothing has changed. What only takes away is always recorded
+     * @param decision it must have changes, and not be {@linkplain CatalogLog.Decision#tooLarge too large}
+     * @return false if the disk is full, in which case nothing has changed. Removals are always recorded
      */
     boolean record(CatalogLog.Decision decision, CatalogLog.Machine catalog) throws IOException;
 
@@ -25,14 +24,14 @@ public interface CatalogRecorder {
     void whenFlushed(Runnable action);
 
     /**
-     * Whether the disk has room to add so much, in bytes of an entry of the log and of what it comes to. What only takes away is not to be
-     * asked for.
+     * Whether the disk has space for a log entry and its changes, which take this many bytes. Do not ask for removals,
+     * which are always accepted.
      */
     boolean hasRoom(long bytes);
 
-    /** Returns when all that is recorded by now is flushed. */
+    /** Blocks until all records so far are flushed. */
     void flush() throws IOException;
 
-    /** Puts a snapshot in the place of records that have become many, if the disk has room for it. */
+    /** Replaces the journal with a snapshot once it has grown large, if the disk has space for that. */
     void compact(CatalogLog.Machine catalog);
 }

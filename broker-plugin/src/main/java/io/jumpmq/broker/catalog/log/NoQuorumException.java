@@ -7,7 +7,6 @@ import io.jumpmq.value.ReplyCode;
 public final class NoQuorumException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
-    /** With the reason why nothing can be agreed on. */
     public NoQuorumException(String why) {
         super(ReplyCode.PRECONDITION_FAILED, "cluster metadata cannot be changed now: " + why + "; try again later");
     }

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog.log;
 
-/** A recorded change of the catalog cannot be made again. */
+/** A stored change of the catalog cannot be applied during recovery. */
 public final class RecoveryException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ public final class RecoveryException extends RuntimeException {
         this.number = number;
     }
 
-    /** Which change it was, from 1 on. */
+    /** The number of the change, counted from 1. */
     public int number() {
         return number;
     }

@@ -2,7 +2,7 @@ package io.jumpmq.broker.catalog.log;
 
 import io.jumpmq.value.AmqpException;
 
-/** One command of a batch, that of this index, was refused; nothing has changed. */
+/** The command at this index of a batch was refused, and nothing has changed. */
 public final class RefusedCommandException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

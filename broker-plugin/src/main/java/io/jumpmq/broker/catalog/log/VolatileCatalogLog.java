@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An order that is kept nowhere. */
+/** A catalog log that stores nothing. */
 public final class VolatileCatalogLog implements CatalogLog {
     private @Nullable Machine machine;
 

@@ -16,7 +16,7 @@ public record Elections(List<Election> latest) {
 
     public static final int KEPT = 10_000;
 
-    /** The least that {@link #since} leaves. A shorter list therefore lacks no earlier election. */
+    /** The minimum length of the result of {@link #since}. A shorter list therefore lacks no earlier election. */
     public static final int EXCERPT = 32;
 
     /**
@@ -30,7 +30,7 @@ public record Elections(List<Election> latest) {
         latest = List.copyOf(latest);
     }
 
-    /** These, continued by later ones. Where they overlap, the later ones count. */
+    /** Appends later elections. Where both lists overlap, the later list wins. */
     public Elections with(Elections later) {
         if (later.latest.isEmpty()) {
             return this;

@@ -15,14 +15,14 @@ import java.util.stream.Stream;
  * @param drained the nodes that are in maintenance or about to stop
  */
 public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, List<NodeId> drained) {
-    /** The order of nodes wherever every node must find the same. */
+    /** Orders nodes in the same way on every node. */
     public static final Comparator<NodeId> BY_ID = Comparator.comparing(NodeId::value);
 
     public static final NodeAvailability ALL = new NodeAvailability(0, List.of(), List.of(), List.of());
 
     /** Two nodes of which at least one does not hear the other. */
     public record Cut(NodeId one, NodeId other) {
-        /** The same value for either order. */
+        /** Returns an equal cut for either order of the nodes. */
         public static Cut between(NodeId a, NodeId b) {
             return BY_ID.compare(a, b) <= 0 ? new Cut(a, b) : new Cut(b, a);
         }
@@ -82,7 +82,7 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
                 isDrained ? Stream.concat(drained.stream(), Stream.of(node)).toList() : without(drained, node));
     }
 
-    /** Without any mark on a node that has started again or left the cluster. */
+    /** Returns a copy in which a node that has restarted or left the cluster is neither down, cut off nor drained. */
     public NodeAvailability cleared(NodeId node) {
         return next(
                 without(down, node),

@@ -17,9 +17,10 @@ public record NodeTags(FieldTable values, String placementTag) {
     private static final int MAX_TAGS = 64;
 
     /**
-     * Tags from settings. One with an empty value is left out, since templates produce such for a missing label.
+     * Reads the tags from settings. A tag with an empty value is omitted, since templates produce those for a missing
+     * label.
      *
-     * @throws IllegalArgumentException if they are too many or too long
+     * @throws IllegalArgumentException if the tags are too many or too long
      */
     public static NodeTags of(Map<String, String> values, String placementTag) {
         Map<String, String> sorted = new TreeMap<>(values);

@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  * @param left the nodes that have stopped sending to the old location
  */
 public record QueueMove(QueueSite from, boolean isLastStep, List<NodeId> left) {
-    /** What takes a move further. */
+    /** A step of a move. */
     public enum Step {
-        /** Little is left: publishers are to wait. */
+        /** Few messages are left, so publishers must wait. */
         HOLD,
-        /** That takes too long: publishers send to where the rest is again. */
+        /** The last step takes too long, so publishers send to the old location again. */
         RESUME,
-        /** A node sends nothing more to where the queue was. */
+        /** A node has stopped sending to the old location. */
         LEAVE,
-        /** Nothing is left. */
+        /** All messages have arrived. */
         END
     }
 
@@ -31,9 +31,9 @@ public record QueueMove(QueueSite from, boolean isLastStep, List<NodeId> left) {
     }
 
     /**
-     * The move after a step that a node has made.
+     * Returns the state after a node's step.
      *
-     * @return null: it is over
+     * @return null if the move has ended
      */
     public @Nullable QueueMove after(Step step, NodeId by) {
         return switch (step) {

@@ -3,9 +3,9 @@ package io.jumpmq.broker.catalog.replica;
 import io.jumpmq.broker.node.Incarnation;
 
 /**
- * Where messages of a queue lie.
+ * Where a queue's messages are stored.
  *
- * @param node whose they are, as it lived when they came there
- * @param id what that node and its store know them by: another one each time that the queue moves
+ * @param node the node, in the incarnation in which the queue was placed there
+ * @param id the key of the messages in that node's store, which changes each time that the queue moves
  */
 public record QueueSite(Incarnation node, long id) {}

@@ -46,7 +46,7 @@ public record ReplicaSet(
     /** The number of replicas of a quorum queue, unless an argument or a setting gives another. */
     public static final int DEFAULT_SIZE = 3;
 
-    /** Above every position that was given without epochs. */
+    /** Above every position that was assigned before epochs existed. */
     private static final long BASE_POSITION = 1L << 62;
 
     private static final long POSITIONS_PER_EPOCH = 1L << 36;
@@ -143,12 +143,12 @@ public record ReplicaSet(
                 leader, Objects.requireNonNull(replicaOn(leader.node())).storeId());
     }
 
-    /** The first position that this epoch's leader may give. */
+    /** The first position that this epoch's leader may assign. */
     public long firstPosition() {
         return BASE_POSITION + epoch * POSITIONS_PER_EPOCH;
     }
 
-    /** The last position that this epoch's leader may give. */
+    /** The last position that this epoch's leader may assign. */
     public long lastPosition() {
         return firstPosition() + POSITIONS_PER_EPOCH - 1;
     }
