@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq cluster}: who belongs together, and who comes and goes. */
+/** {@code jumpmq cluster}: shows the cluster's members, and adds or removes nodes. */
 @Command(
         name = "cluster",
         description = {
@@ -173,7 +173,7 @@ final class ClusterCommands {
         }
     }
 
-    // For people.
+    // Formats the cluster status as text.
 
     private static String text(JsonNode status) {
         List<String[]> rows = new ArrayList<>(List.<String[]>of(TITLES));
@@ -216,7 +216,7 @@ final class ClusterCommands {
         return tags.isEmpty() ? "" : "\nTags of " + node.path("name").asText() + ": " + tags;
     }
 
-    /** Nothing, of one that has nothing to tell. */
+    /** Describes the backlog and the drops of a link; empty if it has neither. */
     private static String link(JsonNode link) {
         String to = "\nTo " + link.path("name").asText() + ", ";
         long dropped = link.path("dropped").asLong();

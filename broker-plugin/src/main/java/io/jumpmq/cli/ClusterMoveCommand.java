@@ -109,7 +109,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
         return result;
     }
 
-    /** How far a move is. */
+    /** Describes how much of a move remains. */
     static String left(JsonNode move) {
         for (String end : List.of("from", "to")) {
             if (!move.path(end + "_reachable").asBoolean(true)) {

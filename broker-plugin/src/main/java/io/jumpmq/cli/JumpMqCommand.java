@@ -156,7 +156,7 @@ public final class JumpMqCommand {
                 return unknownCommand(word, command);
             }
         } else if (exception.getArgSpec() == null && exception.getValue() != null) {
-            return unknownCommand(exception.getValue(), command); // The argument of 'help'.
+            return unknownCommand(exception.getValue(), command); // The unknown word is the argument of 'help'.
         }
         return String.valueOf(exception.getMessage()).lines().findFirst().orElse("invalid usage");
     }
@@ -181,7 +181,7 @@ public final class JumpMqCommand {
         return ExitCodes.INTERNAL_ERROR;
     }
 
-    /** The version that the jar was built as. */
+    /** Reports the version of the jar. */
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {

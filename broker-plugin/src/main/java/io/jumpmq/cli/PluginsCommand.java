@@ -20,7 +20,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq plugins}: what scripts ask rabbitmq-plugins. Plugins come and go as files; there is nothing to switch. */
+/**
+ * {@code jumpmq plugins}: the rabbitmq-plugins commands that scripts use. Plugins are installed and removed as files,
+ * so there is nothing to enable or disable.
+ */
 @Command(
         name = "plugins",
         description = {
@@ -53,9 +56,12 @@ final class PluginsCommand {
         return new CommandLine(new PluginsCommand(console));
     }
 
-    /** What both options of rabbitmq-plugins list choose: here all that is there is enabled by somebody. */
+    /**
+     * Lists the plugins. The filters for explicitly and implicitly enabled plugins select all, because every installed
+     * plugin is enabled.
+     */
     @Command(name = "list", description = "Lists plugins.", mixinStandardHelpOptions = true)
-    @SuppressWarnings("UnusedVariable") // Options that scripts give and that change nothing here have to be taken.
+    @SuppressWarnings("UnusedVariable") // Scripts pass options that have no effect here but must be accepted.
     int list(
             @Parameters(
                             paramLabel = "PATTERN",
@@ -251,7 +257,7 @@ final class PluginsCommand {
         return text.toString();
     }
 
-    /** RabbitMQ's document, but for versions: there they are lists of numbers, here the text that they stand for. */
+    /** RabbitMQ's JSON format, except that versions are strings instead of lists of character codes. */
     private static String json(List<JsonNode> plugins, boolean minimal, boolean verbose) {
         List<Map<String, Object>> all = new ArrayList<>();
         for (JsonNode plugin : plugins) {

@@ -13,19 +13,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The arguments of this process as UTF-8, whatever the locale. Java decodes them by the locale, and one that knows ASCII only
- * makes all other letters the same: keys would be located where they are not.
+ * Decodes the process's arguments as UTF-8, whatever the locale. Java decodes them by the locale, and an ASCII locale
+ * replaces all other characters, so such keys would be hashed to the wrong buckets.
  */
 final class ProcessArguments {
-    /** Linux keeps the bytes, each argument ended by a zero; other systems' arguments are Unicode to begin with. */
+    /** Linux exposes the raw argument bytes here, each ended by a zero. Other systems pass Unicode arguments. */
     private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
     private ProcessArguments() {}
 
     /**
-     * What Java has decoded, decoded again where the bytes can be had.
+     * Decodes the arguments again from their raw bytes, if those are available.
      *
-     * @throws UsageException when they are not UTF-8
+     * @throws UsageException if they are not UTF-8
      */
     static String[] utf8(String... decoded) {
         try {
@@ -44,7 +44,7 @@ final class ProcessArguments {
                 start = i + 1;
             }
         }
-        // Before them stand Java and its options.
+        // The java command and its options precede the arguments.
         return all.size() < decoded.length
                 ? decoded
                 : all.subList(all.size() - decoded.length, all.size()).stream()

@@ -116,7 +116,7 @@ final class StoreBackupCommand implements Callable<Integer> {
         }
     }
 
-    /** A terminal gets each percent on one line, a log a line for each tenth. */
+    /** On a terminal, each percent redraws one line. In a log, each ten percent adds a line. */
     private void showProgress(long copied, long total) {
         long percent = copied * PERCENT / total;
         long step = console.progress() ? 1 : PERCENT_PER_LINE;

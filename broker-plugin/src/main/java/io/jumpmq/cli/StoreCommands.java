@@ -37,7 +37,7 @@ final class StoreCommands {
         return new CommandLine(new StoreCommands(console)).addSubcommand(new StoreBackupCommand(console));
     }
 
-    /** Something to be done with an open directory. */
+    /** An operation on an open data directory. */
     private interface Task {
         int run(StoreInspection store) throws IOException;
     }

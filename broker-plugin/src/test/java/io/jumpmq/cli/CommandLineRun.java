@@ -11,7 +11,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Map;
 
-/** One command run in this process: what it was given, printed and exited with. */
+/** The exit code and output of a command that ran in this process. */
 public record CommandLineRun(int code, String out, String err) {
     public static CommandLineRun of(String... arguments) {
         return withInput(new byte[0], arguments);
@@ -21,7 +21,7 @@ public record CommandLineRun(int code, String out, String err) {
         return run(input, false, arguments);
     }
 
-    /** As on a terminal, where the user types this answer. */
+    /** Runs a command as on a terminal, where the user types this answer. */
     public static CommandLineRun answering(String answer, String... arguments) {
         return run(answer.getBytes(UTF_8), true, arguments);
     }

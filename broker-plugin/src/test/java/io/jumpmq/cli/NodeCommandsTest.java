@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code jumpmq ctl …} does with a node as a whole. */
+/** The verbs of {@code jumpmq ctl …} that act on a whole node. */
 @Tag("slow")
 class NodeCommandsTest {
     @TempDir
@@ -133,7 +133,7 @@ class NodeCommandsTest {
             assertThat(ok("stop_app")).startsWith("Stopping rabbit application on node jumpmq@");
             assertThat(goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS)).contains("320");
         } catch (AlreadyClosedException e) {
-            // It is closed: that was the point.
+            // Expected, because the broker has closed the connection.
         }
         ok("stop_app");
         assertThatThrownBy(this::connect).isInstanceOf(IOException.class);
@@ -180,7 +180,7 @@ class NodeCommandsTest {
     // Limits.
 
     @Test
-    void aMemoryLimitOfNothingHasAllPublishersWait() throws Exception {
+    void aMemoryLimitOfZeroBlocksAllPublishers() throws Exception {
         try (Connection connection = connect()) {
             CompletableFuture<String> blocked = new CompletableFuture<>();
             CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
@@ -206,7 +206,7 @@ class NodeCommandsTest {
     }
 
     @Test
-    void aDiskLimitBeyondTheDiskHasAllPublishersWait() throws Exception {
+    void aDiskLimitAboveTheFreeSpaceBlocksAllPublishers() throws Exception {
         try (Connection connection = connect()) {
             CompletableFuture<String> blocked = new CompletableFuture<>();
             CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
@@ -252,7 +252,7 @@ class NodeCommandsTest {
     // Settings, logs, reports.
 
     @Test
-    void theEnvironmentTellsWhatIsInEffect() {
+    void theEnvironmentVerbShowsTheEffectiveSettings() {
         ok("set_vm_memory_high_watermark", "0.25");
         assertThat(ok("-q", "environment"))
                 .contains("vm_memory_high_watermark.relative = 0.25\n", "default_pass = ********\n", "heartbeat = 60\n")
@@ -267,7 +267,7 @@ class NodeCommandsTest {
     }
 
     @Test
-    void theReportHasEverything() throws Exception {
+    void theReportHasAllSections() throws Exception {
         ok("add_vhost", "other");
         assertThat(ok("report"))
                 .contains(

@@ -33,7 +33,7 @@ class PluginsEnableTest {
     }
 
     @Test
-    void disablingABuiltInPluginWarnsThatItStays() {
+    void disablingABuiltInPluginWarnsThatItStaysEnabled() {
         CommandLineRun run =
                 CommandLineRun.of("plugins", "disable", "-q", "--online", "rabbitmq_prometheus", "rabbitmq_federation");
 

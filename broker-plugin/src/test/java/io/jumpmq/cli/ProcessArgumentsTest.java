@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 
 class ProcessArgumentsTest {
     @Test
-    void argumentsAreDecodedAgain() {
+    void argumentsAreDecodedFromTheirRawBytes() {
         byte[] line = "java\0-jar\0jumpmq.jar\0ring\0ü\0\0→\0".getBytes(UTF_8);
         assertThat(ProcessArguments.utf8(line, "ring", "??", "", "???")).containsExactly("ring", "ü", "", "→");
         assertThat(ProcessArguments.utf8(line)).isEmpty();
     }
 
     @Test
-    void aLineThatIsTooShortIsNotOurs() {
+    void aRawCommandLineWithTooFewArgumentsIsIgnored() {
         assertThat(ProcessArguments.utf8("java\0".getBytes(UTF_8), "a", "b")).containsExactly("a", "b");
         assertThat(ProcessArguments.utf8(new byte[0], "a")).containsExactly("a");
     }
@@ -35,12 +35,12 @@ class ProcessArgumentsTest {
                 .hasMessageContaining("--hex");
     }
 
-    /** Runs this project's Main in a process of its own, whose locale knows ASCII only. */
+    /** Runs Main in a separate process with an ASCII-only locale. */
     private static String output(Charset charset, String... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 "sh",
                 "-c",
-                // The arguments are octal numbers: this JVM's own locale has no say.
+                // The arguments are passed as octal escapes, so this JVM's locale cannot change them.
                 "java=$1 path=$2; shift 2; n=$#; while [ $n -gt 0 ]; do a=$(printf \"$1\"); shift; set -- \"$@\" \"$a\"; n=$((n-1)); done;"
                         + " exec \"$java\" -XX:TieredStopAtLevel=1 -cp \"$path\" io.jumpmq.app.Main \"$@\" 2>&1",
                 "sh",

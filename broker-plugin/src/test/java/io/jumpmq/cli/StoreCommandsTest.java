@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A directory as a broker leaves it, looked at, damaged and mended. */
+/** Checks, damages and repairs a data directory that a broker has written. */
 class StoreCommandsTest {
     private static final int MESSAGES = 100;
 
@@ -73,7 +73,7 @@ class StoreCommandsTest {
     }
 
     @Test
-    void aGoodStoreIsCountedAndListed() {
+    void anIntactStoreIsCheckedAndDumped() {
         CommandLineRun check = store("check", folder.toString());
         assertThat(check.code()).isZero();
         assertThat(check.out()).contains("100 messages in 1 queues", "Nothing is damaged.");
@@ -104,7 +104,7 @@ class StoreCommandsTest {
     }
 
     @Test
-    void aDamagedStoreIsNotServedButToldOfAndMended() throws Exception {
+    void aDamagedStoreIsRefusedReportedAndRepaired() throws Exception {
         damage();
         Assertions.assertThatThrownBy(this::start)
                 .isInstanceOf(UncheckedIOException.class)

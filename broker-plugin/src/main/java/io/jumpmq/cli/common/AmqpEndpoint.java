@@ -51,7 +51,7 @@ public final class AmqpEndpoint {
         return new RefusedException("cannot connect to " + address + ": " + HandshakeTimeout.EXPLANATION);
     }
 
-    /** The error to report when connecting to the broker, or a later request, has failed. */
+    /** Builds the error to report when connecting to the broker, or a later request, has failed. */
     public RefusedException explain(Exception failure) {
         Throwable cause = rootCause(failure);
         if (cause instanceof ConnectException) {

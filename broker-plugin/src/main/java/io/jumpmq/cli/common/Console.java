@@ -18,7 +18,7 @@ import java.io.UncheckedIOException;
  * is {@linkplain InertWriter escaped} on its way out; only this class sends control sequences to the terminal.
  */
 public final class Console {
-    /** Set by the launcher, which can ask: Java 17 cannot tell which of its streams is a terminal. */
+    /** The launcher sets this property, because Java 17 cannot tell which of its streams is a terminal. */
     private static final String TERMINAL_PROPERTY = "jumpmq.terminal";
 
     private static final String INTERACTIVE_PROPERTY = "jumpmq.interactive";
@@ -35,7 +35,7 @@ public final class Console {
     private final boolean interactive;
 
     /**
-     * A console on these streams.
+     * Creates a console on these streams.
      *
      * @param progress whether {@code err} is a terminal, on which commands show their progress
      * @param interactive whether a user can answer prompts on {@code in}
@@ -88,7 +88,7 @@ public final class Console {
     /**
      * Prints text on standard output.
      *
-     * @throws ClosedOutputException when nobody reads it any more
+     * @throws ClosedOutputException if the reader has closed the pipe
      */
     public void print(String text) {
         printRaw(InertWriter.escape(text));
@@ -107,7 +107,7 @@ public final class Console {
         }
     }
 
-    /** Asks a question that is answered by yes or no; whatever is not yes is no. */
+    /** Asks a yes-or-no question. Any answer other than yes counts as no. */
     public boolean confirms(String question) {
         flush();
         err.print(question + " [y/N] ");
@@ -121,7 +121,7 @@ public final class Console {
         }
     }
 
-    /** Replaces the line of progress on a terminal; an empty text removes it. */
+    /** Replaces the progress line on a terminal; an empty text removes it. */
     public void showProgress(String text) {
         if (progress) {
             rawErr.print("\r\u001b[K");
@@ -130,13 +130,12 @@ public final class Console {
         }
     }
 
-    /** Says in one line what is wrong, after all that was printed before. */
+    /** Prints a one-line problem on standard error, after flushing all earlier output. */
     public void complain(String problem) {
         flush();
         err.println("jumpmq: " + problem);
     }
 
-    /** Has everything printed so far reach its reader. */
     public void flush() {
         try {
             out.flush();
@@ -145,7 +144,7 @@ public final class Console {
         }
     }
 
-    /** The reader of our output has gone, as {@code head} does: no reason to complain. */
+    /** The reader of standard output has closed the pipe, as {@code head} does. This is not reported as an error. */
     public static final class ClosedOutputException extends UncheckedIOException {
         private static final long serialVersionUID = 1L;
 

@@ -1,9 +1,9 @@
 package io.jumpmq.cli.common;
 
-/** How answers are written. */
+/** The output format. */
 public enum Format {
-    /** For people. */
+    /** Human-readable text. */
     text,
-    /** For programs: one JSON document. */
+    /** One JSON document. */
     json
 }

@@ -21,7 +21,7 @@ public final class InertWriter extends Writer {
         this.target = target;
     }
 
-    /** The text as this writer passes it on. */
+    /** Escapes a text as this writer would. */
     public static String escape(String text) {
         return CONTROL.matcher(text)
                 .replaceAll(control -> Matcher.quoteReplacement(

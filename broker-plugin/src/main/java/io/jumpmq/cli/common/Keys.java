@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keys, one a line, as the bytes that a broker would hash. {@link TextStream} finds the lines and converts UTF-16 to UTF-8; no other
- * byte is changed.
+ * Reads keys, one per line, as the bytes that a broker would hash. {@link TextStream} finds the lines and converts
+ * UTF-16 to UTF-8; no other byte is changed.
  */
 public final class Keys {
-    /** Takes the bytes from offset, length on; they are valid during the call only. */
+    /** Receives a key's bytes, which are valid only during the call. */
     @FunctionalInterface
     public interface Taker {
         void take(byte[] bytes, int offset, int length);
@@ -34,7 +34,7 @@ public final class Keys {
     /**
      * Reads keys.
      *
-     * @return notes for the user about lines that may not be the keys that were meant
+     * @return notes for the user about lines that may not be the intended keys
      */
     public static List<String> read(InputStream in, Taker taker) throws IOException {
         Lines lines = new Lines(taker);
@@ -47,7 +47,7 @@ public final class Keys {
         return lines.notes.list();
     }
 
-    /** A taker of hexadecimal lines that hands on the bytes they stand for. */
+    /** Wraps a taker so that each line is first decoded from hexadecimal. */
     public static Taker decodingHex(Taker taker) {
         return (bytes, offset, length) -> {
             byte[] decoded;
@@ -85,7 +85,7 @@ public final class Keys {
             }
         }
 
-        /** Input of nothing but blank lines asks for the empty key. */
+        /** Input that has only blank lines means the empty key. */
         void end() {
             if (lastKeyLine == 0) {
                 takeBlanksUpTo(line);
@@ -100,7 +100,7 @@ public final class Keys {
         }
     }
 
-    /** Collects notes on keys that are valid, but more often a slip: the first of each kind. */
+    /** Collects notes about keys that are valid but probably unintended. Only the first of each kind is noted. */
     public static final class Notes {
         private final Map<String, Long> firstLines = new LinkedHashMap<>();
 

@@ -1,6 +1,6 @@
 package io.jumpmq.cli.common;
 
-/** A broker that was asked over AMQP cannot be reached, or has refused: printed as one line, exit code 3. */
+/** The broker is unreachable over AMQP or has refused a request. It is printed as one line, with exit code 3. */
 public final class RefusedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** What the user can mend: printed as one line, exit code 2. */
+/** An error in the user's arguments or input. It is printed as one line, with exit code 2. */
 public final class UsageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -14,7 +14,7 @@ public final class UsageException extends RuntimeException {
         super(message);
     }
 
-    /** Why a file could not be read or written, in words that name it. */
+    /** An error that names a file and says why it could not be read or written. */
     public static UsageException of(Path file, IOException failure) {
         if (failure instanceof NoSuchFileException) {
             return new UsageException("file not found: " + file);

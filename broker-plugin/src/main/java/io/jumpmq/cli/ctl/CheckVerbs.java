@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The verbs that check whether something is as it should be, and tell by their exit codes. */
+/** The health check verbs, which report their result through the exit code. */
 final class CheckVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int CONNECT_MILLIS = 5_000;

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The verbs about the nodes that belong together. */
+/** The verbs for cluster membership and status. */
 final class ClusterVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final long POLL_MILLIS = 250;
@@ -133,7 +133,7 @@ final class ClusterVerbs {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Only an empty node joins so: 'jumpmq cluster join --discard' gives up data. */
+    /** Joins a cluster, but only if this node is empty. 'jumpmq cluster join --discard' discards existing data. */
     private static void join(CtlCommand ctl, List<String> arguments) {
         String other = arguments.get(0);
         ctl.banner("Clustering node " + ctl.client().base() + " with " + other);
@@ -186,7 +186,7 @@ final class ClusterVerbs {
         }
     }
 
-    /** None while the node that is asked starts. */
+    /** The number of running nodes; 0 while the queried node is starting. */
     private static int online(CtlCommand ctl) {
         try {
             return running(nodes(ctl)).size();

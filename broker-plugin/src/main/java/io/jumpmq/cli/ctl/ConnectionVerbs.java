@@ -5,7 +5,7 @@ import io.jumpmq.cli.http.ManagementClient;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about connections, and what is on them. */
+/** The verbs for connections, channels and consumers. */
 final class ConnectionVerbs {
     private ConnectionVerbs() {}
 

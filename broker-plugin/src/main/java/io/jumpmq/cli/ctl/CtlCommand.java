@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code jumpmq ctl VERB …}: what scripts do with rabbitmqctl and rabbitmq-diagnostics. */
+/** {@code jumpmq ctl VERB …}: the rabbitmqctl and rabbitmq-diagnostics commands that scripts use. */
 @Command(
         name = "ctl",
         description = {
@@ -88,7 +88,6 @@ public final class CtlCommand extends VerbCommand {
     @Option(names = "--pre-hashed-password", description = "The password is a hash that hash_password printed.")
     boolean preHashedPassword;
 
-    /** The command on this console. */
     public CtlCommand(Console console) {
         super(console, "ctl", Verbs.ALL.keySet());
     }

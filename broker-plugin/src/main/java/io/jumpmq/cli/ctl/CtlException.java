@@ -1,6 +1,6 @@
 package io.jumpmq.cli.ctl;
 
-/** A verb that has failed: what is said, and the exit code, which is rabbitmqctl's (those of sysexits.h). */
+/** A verb's failure, with its message and rabbitmqctl's exit code (see sysexits.h). */
 final class CtlException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The verbs about definitions. */
+/** The verbs that import and export definitions. */
 final class DefinitionVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final String STARTED = "Successfully started definition import.";
@@ -54,7 +54,7 @@ final class DefinitionVerbs {
         RawValue definitions = read(ctl, file);
         ctl.banner("Importing definitions in JSON from " + (file.equals("-") ? "standard input" : "a file") + " ...");
         JsonNode report = send(ctl, definitions);
-        if (report.isMissingNode()) { // RabbitMQ, or an earlier release: it does not say what it skipped.
+        if (report.isMissingNode()) { // RabbitMQ and earlier releases do not report what they skipped.
             ctl.say(STARTED);
             return;
         }
@@ -83,7 +83,7 @@ final class DefinitionVerbs {
         }
     }
 
-    /** Checked here, and sent as it is written. */
+    /** Reads and validates a definitions file, which is then sent unchanged. */
     private static RawValue read(CtlCommand ctl, String file) {
         try {
             byte[] content = file.equals("-") ? ctl.console().in().readAllBytes() : Files.readAllBytes(Path.of(file));
@@ -96,7 +96,7 @@ final class DefinitionVerbs {
         }
     }
 
-    /** The counts; if the file is not wholly in effect, also the names of what was imported. */
+    /** Describes an import by its counts. If part of the file was not applied, it also names the imported objects. */
     private static String outcome(JsonNode report) {
         JsonNode imported = report.path("imported");
         StringBuilder text = new StringBuilder(report.path("summary").asText());

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about exchanges and bindings. */
+/** The verbs for exchanges and bindings. */
 final class ExchangeVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int BAD_REQUEST = 400;
@@ -23,7 +23,10 @@ final class ExchangeVerbs {
                 new Verb("consistent_hash_exchange_ring_state <exchange>", 1, 1, ExchangeVerbs::ringState));
     }
 
-    /** As RabbitMQ's verb, but sorted by number, and with exchanges and the algorithm. */
+    /**
+     * Prints a ring as RabbitMQ's verb does, but sorted by bucket number, and including bound exchanges and the
+     * algorithm.
+     */
     private static void ringState(CtlCommand ctl, List<String> arguments) {
         String exchange = arguments.get(0);
         ctl.banner("Inspecting consistent hashing ring state for exchange " + exchange + " in virtual host '"

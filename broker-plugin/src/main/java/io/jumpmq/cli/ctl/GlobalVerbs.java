@@ -6,7 +6,7 @@ import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about what the whole cluster has in common: global parameters, its name, feature flags. */
+/** The verbs for cluster-wide state: global parameters, the cluster name and feature flags. */
 final class GlobalVerbs {
     private GlobalVerbs() {}
 
@@ -45,7 +45,7 @@ final class GlobalVerbs {
     private static void enableFlag(CtlCommand ctl, List<String> arguments) {
         String flag = arguments.get(0);
         ctl.banner(flag.equals("all") ? "Enabling all feature flags ..." : "Enabling feature flag: " + flag + " ...");
-        if (!flag.equals("all")) { // All that there can be are enabled.
+        if (!flag.equals("all")) { // All supported flags are already enabled.
             ctl.client().put(ManagementClient.path("feature-flags", flag, "enable"), Map.of());
         }
     }

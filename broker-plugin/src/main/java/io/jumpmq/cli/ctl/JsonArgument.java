@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 
-/** Arguments of verbs that are JSON. */
+/** Parses the JSON arguments of verbs. */
 final class JsonArgument {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -25,7 +25,7 @@ final class JsonArgument {
                 return node;
             }
         } catch (JsonProcessingException e) {
-            // Said below.
+            // The error is thrown below.
         }
         throw CtlException.usage("invalid JSON (a string needs its own double quotes): " + text);
     }

@@ -82,7 +82,7 @@ final class KeyVerbs {
         command.print(Rows.of(List.of("name", "state", "stuck_keys", "stuck_milliseconds"), queues));
     }
 
-    /** A binary key is shown as the other verbs take it. */
+    /** Shows a binary key in the form that the other verbs accept. */
     private static JsonNode row(JsonNode key) {
         int waiting = key.path("messages_waiting").asInt();
         int atMost = key.path("messages_waiting_at_most").asInt();
@@ -129,7 +129,10 @@ final class KeyVerbs {
         return command.client().get(path(command, arguments, "first") + "?" + query);
     }
 
-    /** The key may move on while the operator thinks, so the request names the message that was first before. */
+    /**
+     * The key may advance while the operator decides, so the request names the message that was first when the command
+     * began.
+     */
     private static void skip(QueuesCommand command, List<String> arguments) {
         String path = path(command, arguments, "skip");
         ObjectNode body = command.keyField(arguments.get(1)).put("drop", command.yes);

@@ -5,7 +5,7 @@ import io.jumpmq.cli.http.ManagementClient;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about limits of users and of virtual hosts. */
+/** The verbs for the limits of users and of virtual hosts. */
 final class LimitVerbs {
     private static final List<String> OF_USERS = List.of("max-connections", "max-channels");
     private static final List<String> OF_VHOSTS = List.of("max-connections", "max-queues");

@@ -12,23 +12,23 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
-/** The verbs that list: which resource, which columns, and what these are called there. */
+/** The list verbs: each one's API resource, its columns, and the API fields behind those columns. */
 final class Listings {
     private static final int MAX_COLUMNS = 64;
 
-    /** Columns that are JSON, in whatever form the rest is. */
+    /** The columns that are printed as JSON in every output format. */
     private static final Set<String> AS_JSON = Set.of("definition", "value", "limits");
 
     private Listings() {}
 
     /**
-     * One listing.
+     * One list verb.
      *
-     * @param banner said before it; {@code %s} is the virtual host, or the first argument
-     * @param path of the resource, for a virtual host
-     * @param columns those there may be, and the fields that they come from; a dot leads into a field
-     * @param usual those that are shown unless others are asked for
-     * @param choosable whether columns can be asked for
+     * @param banner the line printed before the list; {@code %s} is the virtual host, or the first argument
+     * @param path the API path for a virtual host
+     * @param columns the available columns and their API fields; a dot selects a nested field
+     * @param usual the default columns
+     * @param choosable whether the user can choose the columns
      */
     record Listing(
             String banner,
@@ -41,7 +41,7 @@ final class Listings {
             return new Verb(usage, min, choosable ? MAX_COLUMNS : min, this::run);
         }
 
-        /** All columns that there may be. */
+        /** The names of all available columns. */
         List<String> names() {
             return List.copyOf(columns.keySet());
         }
@@ -67,7 +67,7 @@ final class Listings {
             return new Rows(shown, rows);
         }
 
-        /** By --local, --online and --offline. */
+        /** The filter for --local, --online and --offline. */
         private static Predicate<JsonNode> wanted(CtlCommand ctl) {
             if (ctl.local) {
                 JsonNode asked =
@@ -78,7 +78,7 @@ final class Listings {
                     ctl.online == ctl.offline || item.path("state").asText().equals("down") == ctl.offline;
         }
 
-        /** Columns may stand together behind commas. */
+        /** Parses the requested columns. One argument may list several, separated by commas. */
         private List<String> columns(List<String> arguments) {
             List<String> asked = arguments.stream()
                     .flatMap(argument -> List.of(argument.split(",", -1)).stream())

@@ -6,7 +6,7 @@ import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about a running node as a whole: limits, settings, logs, stopping and starting its broker. */
+/** The verbs for a running node as a whole: limits, settings, logs, and stopping and starting its broker. */
 final class NodeVerbs {
     private static final int BAD_REQUEST = 400;
     private static final List<String> LEVELS = List.of("debug", "info", "warning", "error", "critical", "none");
@@ -103,7 +103,7 @@ final class NodeVerbs {
         ctl.print(settings, text.toString());
     }
 
-    /** All that helps whoever is asked for help. */
+    /** Prints a full diagnostic report, for example for a support request. */
     private static void report(CtlCommand ctl, List<String> arguments) throws InterruptedException {
         ctl.banner("Reporting server status of node " + node(ctl) + " ...\n");
         for (String verb : List.of("status", "cluster_status", "environment", "memory_breakdown")) {
@@ -144,7 +144,7 @@ final class NodeVerbs {
     private static void trace(CtlCommand ctl, boolean on) {
         ctl.banner((on ? "Starting" : "Stopping") + " tracing for vhost \"" + ctl.vhost + "\" ...");
         String vhost = ManagementClient.path("vhosts", ctl.vhost);
-        ctl.client().get(vhost); // One that is not there is not to be made.
+        ctl.client().get(vhost); // Fails for an unknown virtual host, which the PUT would create.
         ctl.client().put(vhost, Map.of("tracing", on));
         ctl.say("Trace " + (on ? "enabled" : "disabled") + " for vhost " + ctl.vhost);
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
-/** What a node tells of itself first. */
+/** A node's answer to {@code /api/overview}. */
 record Overview(JsonNode document) {
     static Overview of(VerbCommand ctl) {
         return new Overview(ctl.client().get(ManagementClient.path("overview")));
@@ -17,19 +17,19 @@ record Overview(JsonNode document) {
         return document.path("node").asText();
     }
 
-    /** All that it tells of itself. */
+    /** Fetches the node's own document. */
     JsonNode details(CtlCommand ctl) {
         return ctl.client().get(ManagementClient.path("nodes", node()));
     }
 
-    /** Where this node listens. */
+    /** This node's listeners. */
     List<JsonNode> listeners() {
         return StreamSupport.stream(document.path("listeners").spliterator(), false)
                 .filter(listener -> listener.path("node").asText().equals(node()))
                 .toList();
     }
 
-    /** A line for each listener of the cluster, with the node's name before it. */
+    /** A line for each listener of the cluster, prefixed with its node's name. */
     String listenerLinesOfAll() {
         StringBuilder text = new StringBuilder();
         for (JsonNode listener : document.path("listeners")) {
@@ -65,7 +65,7 @@ record Overview(JsonNode document) {
         };
     }
 
-    /** The alarms that are in a node's {@link #details}, a line for each. */
+    /** A line for each alarm in a node's {@link #details}. */
     static String alarms(JsonNode details) {
         List<String> alarms = new ArrayList<>();
         if (details.path("mem_alarm").asBoolean()) {

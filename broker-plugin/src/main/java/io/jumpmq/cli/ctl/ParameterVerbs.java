@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about a virtual host's runtime parameters, which include its shovels. */
+/** The verbs for a virtual host's runtime parameters, which include its shovels. */
 final class ParameterVerbs {
     private static final String SHOVEL = "shovel";
 

@@ -4,7 +4,7 @@ import io.jumpmq.cli.http.ManagementClient;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about what users may do. */
+/** The verbs for permissions and topic permissions. */
 final class PermissionVerbs {
     private PermissionVerbs() {}
 

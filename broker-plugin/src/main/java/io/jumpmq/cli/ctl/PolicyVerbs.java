@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about policies. */
+/** The verbs for policies. */
 final class PolicyVerbs {
     private PolicyVerbs() {}
 

@@ -6,7 +6,7 @@ import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs about queues. */
+/** The verbs for queues. */
 final class QueueVerbs {
     private QueueVerbs() {}
 

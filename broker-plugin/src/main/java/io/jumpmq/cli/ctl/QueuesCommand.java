@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** {@code jumpmq queues VERB …}: what scripts do with rabbitmq-queues. */
+/** {@code jumpmq queues VERB …}: the rabbitmq-queues commands that scripts use. */
 @Command(
         name = "queues",
         description = {
@@ -70,7 +70,10 @@ public final class QueuesCommand extends VerbCommand {
     @Option(names = "--dry-run", description = "For redrive: show the effect without changing anything.")
     boolean dryRun;
 
-    /** Reads {@code --key --hex ff00}, with the key as {@code stuck} lists it, as {@code --key ff00 --hex}. */
+    /**
+     * Treats {@code --key --hex ff00} as {@code --key ff00 --hex}, because {@code stuck} lists a binary key in that
+     * form.
+     */
     static final class ListedKey implements CommandLine.IParameterPreprocessor {
         @Override
         public boolean preprocess(Stack<String> rest, CommandSpec command, ArgSpec option, Map<String, Object> info) {
@@ -81,7 +84,7 @@ public final class QueuesCommand extends VerbCommand {
         }
     }
 
-    /** One verb. Its usage is its name, a placeholder for each argument, and in brackets what is optional. */
+    /** One verb. Its usage consists of its name, a placeholder for each argument, and optional parts in brackets. */
     record Entry(String usage, Action action, String summary) {
         String name() {
             return usage.split(" ", -1)[0];
@@ -109,7 +112,7 @@ public final class QueuesCommand extends VerbCommand {
         super(console, "queues", VERBS.keySet());
     }
 
-    /** The command on this console, with its subcommands for elastic queues. */
+    /** Creates the command, with its subcommands for elastic queues. */
     public static CommandLine commandLine(Console console) {
         return ElasticCommands.addTo(
                 new CommandLine(new QueuesCommand(console)),
@@ -118,7 +121,7 @@ public final class QueuesCommand extends VerbCommand {
                         Rows.of(columns, documents).in(style, headers));
     }
 
-    /** Scripts read the tabs. */
+    /** The default is tab-separated, because scripts parse it. */
     @Override
     Style defaultStyle() {
         return Console.printsToTerminal() ? Style.text : Style.table;
@@ -140,14 +143,14 @@ public final class QueuesCommand extends VerbCommand {
         return () -> known.action().run(this, arguments);
     }
 
-    /** A verb that ignored such an option would do more than was asked. */
+    /** Refuses an option that this verb does not support, because ignoring it would do more than the user asked. */
     private static void requireSupport(Entry verb, String option, boolean isGiven) {
         if (isGiven && !verb.usage().contains(option)) {
             throw CtlException.usage(verb.name() + " has no option " + option + ". Usage: " + verb.usage());
         }
     }
 
-    /** A key from the command line, as the API takes it. */
+    /** Converts a key from the command line to the API's form. */
     ObjectNode keyField(String text) {
         if (hex && (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit))) {
             throw CtlException.usage("with --hex, a key is pairs of hexadecimal digits, not '" + text + "'");

@@ -8,7 +8,7 @@ import io.jumpmq.cli.http.ManagementException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** {@code jumpmq queues redrive}: requests one batch after another, and sums up their results. */
+/** {@code jumpmq queues redrive}: requests one batch after another, and adds up their results. */
 final class RedriveVerb {
     private final QueuesCommand command;
     private final Map<String, Long> returned = new TreeMap<>();

@@ -15,11 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The verbs for replicas. One that changes a leader returns when the hand-over is complete. */
+/** The verbs for replicas. A verb that changes a leader returns when the hand-over is complete. */
 final class ReplicaVerbs {
     private static final String REPORT = "?report=true";
 
-    /** The leader's node must know of a change before its document can show how far that is. */
+    /** Waits until all nodes have applied a change, because the leader's node can only then report its progress. */
     private static final String AWAIT = "?await=all";
 
     private static final String OK = "ok";

@@ -14,16 +14,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** What a listing prints: columns and rows, in the forms that rabbitmqctl knows. */
+/** The columns and rows of a listing, printable in rabbitmqctl's formats. */
 record Rows(List<String> columns, List<List<JsonNode>> rows) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
-    /** What spreadsheets take for the start of a formula, the full-width forms included. */
+    /** The characters that spreadsheets read as the start of a formula, including their full-width forms. */
     private static final Pattern FORMULA = Pattern.compile("\\h*[=+\\-@\uFF1D\uFF0B\uFF0D\uFF20]");
 
     private static final Pattern NUMBER = Pattern.compile("-\\d+(\\.\\d+)?");
 
-    /** A row for each document, whose fields are named as the columns. */
+    /** Creates a row for each document, from the fields that are named like the columns. */
     static Rows of(List<String> columns, Iterable<JsonNode> documents) {
         List<List<JsonNode>> rows = new ArrayList<>();
         documents.forEach(
@@ -51,7 +51,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
                 .collect(Collectors.joining());
     }
 
-    /** Tab-separated, as it is meant for scripts. */
+    /** The tab-separated format, for scripts. */
     String tabbed(boolean headers) {
         StringBuilder text = new StringBuilder();
         if (headers && !rows.isEmpty()) {
@@ -64,7 +64,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         return text.toString();
     }
 
-    /** Every field between quotes, RFC 4180. */
+    /** The CSV format of RFC 4180, with every field quoted. */
     String csv(boolean headers) {
         StringBuilder text = new StringBuilder();
         if (headers) {
@@ -119,7 +119,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         return widths;
     }
 
-    /** In a frame, for people. */
+    /** The human-readable format, with a frame. */
     String framed() {
         int[] widths = widths();
         StringBuilder text = new StringBuilder(rule(widths, "┌", "┬", "┐")).append(line(widths, columns));
@@ -170,7 +170,7 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         return value.isContainerNode() ? cell(value) : value.toString();
     }
 
-    /** A name cannot break its line, nor talk to the terminal. */
+    /** Escapes control characters, so that a name cannot break its line or control the terminal. */
     static String printable(String text) {
         return text.replace("\\", "\\\\")
                 .replace("\t", "\\t")

@@ -9,7 +9,7 @@ import io.jumpmq.config.Options;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs that tell how the node is. */
+/** The verbs that report a node's status. */
 final class StatusVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -69,7 +69,7 @@ final class StatusVerbs {
                         overview.listenerLines()));
     }
 
-    /** The node's fields of the HTTP API, and those that scripts read from rabbitmqctl. */
+    /** The node's fields from the HTTP API, plus the fields that scripts read from rabbitmqctl. */
     private static JsonNode statusDocument(Overview overview, JsonNode node) {
         ObjectNode status = node.deepCopy();
         for (String field : List.of("product_name", "product_version", "rabbitmq_version")) {

@@ -4,7 +4,7 @@ import io.jumpmq.cli.http.ManagementClient;
 import java.util.List;
 import java.util.Map;
 
-/** The verbs of rabbitmq-upgrade: for restarting one node after the other. */
+/** The verbs of rabbitmq-upgrade, for rolling restarts. */
 final class UpgradeVerbs {
 
     private UpgradeVerbs() {}

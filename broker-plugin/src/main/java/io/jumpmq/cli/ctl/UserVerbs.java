@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The verbs about users. */
+/** The verbs for users. */
 final class UserVerbs {
     private UserVerbs() {}
 
@@ -77,7 +77,7 @@ final class UserVerbs {
         if (user(ctl, name) != null) {
             throw new CtlException(CtlException.SOFTWARE, "Error:\nUser \"" + name + "\" already exists");
         }
-        // Ansible passes an empty password for a user who is to have none, which an empty hash means.
+        // Ansible passes an empty password for a user without one, which the API expresses as an empty hash.
         String field = ctl.preHashedPassword || password.isEmpty() ? "password_hash" : "password";
         ctl.client().put(ManagementClient.path("users", name), Map.of(field, password, "tags", List.of()));
         ctl.banner("Done. Don't forget to grant the user permissions to some virtual hosts: see set_permissions.");
@@ -126,7 +126,7 @@ final class UserVerbs {
             if (e.status() == ManagementException.NO_ANSWER) {
                 throw e;
             }
-            // Whoever has the right password but no tag is told so, rather than that it is wrong.
+            // A user with the right password but no management tag gets a different error, and counts as authenticated.
             if (!String.valueOf(e.getMessage()).contains("no management tag")) {
                 throw new CtlException(
                         CtlException.DATA,

@@ -5,9 +5,9 @@ import java.util.List;
 /**
  * One verb.
  *
- * @param usage its arguments, in words
- * @param min how many arguments it takes at least
- * @param max how many at most
+ * @param usage describes its arguments
+ * @param min the minimum number of arguments
+ * @param max the maximum number of arguments
  */
 record Verb(String usage, int min, int max, Action action) {
     /** What a verb does. */

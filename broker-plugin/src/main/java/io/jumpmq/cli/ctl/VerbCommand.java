@@ -39,14 +39,14 @@ import picocli.CommandLine.Spec;
             "70:already exists, or unsupported verb",
             "75:timeout"
         })
-@SuppressWarnings("UnusedVariable") // Options that scripts give and that mean nothing here have to be taken.
+@SuppressWarnings("UnusedVariable") // Scripts pass options that have no effect here but must be accepted.
 public abstract class VerbCommand implements Callable<Integer> {
     static final long POLL_MILLIS = 200;
 
     /** Errors of the API that mean invalid data, although RabbitMQ's statuses for them do not say so. */
     private static final Set<String> INVALID_DATA = Set.of("unknown_node", "invalid_pattern");
 
-    /** The verbs of health checks and shutdown hooks, which must work whatever users there are. */
+    /** The verbs that health checks and shutdown hooks use. They must work whichever users exist. */
     private static final Pattern NEEDS_NO_USER = Pattern.compile(
             "(check|await)_.*|ping|status|cluster_status|node_health_check|alarms|listeners|drain|revive");
 
@@ -193,7 +193,9 @@ public abstract class VerbCommand implements Callable<Integer> {
         }
     }
 
-    /** A script for RabbitMQ must not drain or stop one node while it means another. */
+    /**
+     * Refuses a node option that names another member, so that a RabbitMQ script cannot drain or stop the wrong node.
+     */
     private void requireNoOtherNode() {
         if (node == null) {
             return;
@@ -202,7 +204,7 @@ public abstract class VerbCommand implements Callable<Integer> {
         try {
             cluster = client().get(ManagementClient.path("cluster"));
         } catch (ManagementException e) {
-            return; // The verb may wait for the broker, or start it; else it says what is wrong.
+            return; // The verb may wait for the broker or start it; otherwise it reports the failure itself.
         }
         String asked = cluster.path("node").asText();
         if (!node.equals(asked)
@@ -226,7 +228,7 @@ public abstract class VerbCommand implements Callable<Integer> {
         console.err().println(text);
     }
 
-    /** The style without a format option. */
+    /** The style that applies without a format option. */
     Style defaultStyle() {
         return Style.table;
     }
@@ -254,7 +256,7 @@ public abstract class VerbCommand implements Callable<Integer> {
         ifThere(() -> client().delete(path));
     }
 
-    /** Asks for something; nothing happens if what it is about is not there. */
+    /** Runs a request, and ignores the error if its object does not exist. */
     void ifThere(Runnable request) {
         try {
             request.run();
@@ -265,7 +267,10 @@ public abstract class VerbCommand implements Callable<Integer> {
         }
     }
 
-    /** Asks until the broker is there and answers anything but 503, as a check does that fails; for --timeout at most. */
+    /**
+     * Repeats a request while the broker is unreachable or answers 503, as a failing health check does, for at most
+     * --timeout.
+     */
     void await(Runnable request) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
         while (true) {
@@ -287,14 +292,14 @@ public abstract class VerbCommand implements Callable<Integer> {
         return style == Style.json;
     }
 
-    /** What is said before a verb does its work: to people, not to programs. */
+    /** Prints a line before the verb's work, unless the output is meant for programs. */
     void banner(String text) {
         if (output.hasBanners() && style != Style.json && style != Style.csv) {
             console.print(text + "\n");
         }
     }
 
-    /** What a verb tells people when it is done. */
+    /** Prints the verb's result message for human readers. */
     void say(String text) {
         if (!output.isSilent()) {
             console.print(text + "\n");
@@ -305,7 +310,7 @@ public abstract class VerbCommand implements Callable<Integer> {
         console.print(rows.in(style, output.hasHeaders()));
     }
 
-    /** A document as it is, or a text for people. */
+    /** Prints the document if JSON was requested, and otherwise the text. */
     void print(JsonNode document, String text) {
         console.print(asJson() ? document + "\n" : text);
     }

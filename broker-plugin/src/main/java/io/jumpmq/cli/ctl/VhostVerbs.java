@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The verbs about virtual hosts. */
+/** The verbs for virtual hosts. */
 final class VhostVerbs {
     private static final String PROTECTION = "/deletion/protection";
 

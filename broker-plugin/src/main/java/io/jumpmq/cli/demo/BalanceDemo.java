@@ -42,7 +42,7 @@ final class BalanceDemo {
         before = measure();
     }
 
-    /** Sends samples until the load is even. Good if that happens in time, with every key in order. */
+    /** Sends samples until the load is even. The demo succeeds if that happens in time, with every key in order. */
     Finding finish(Consumer<String> say) throws IOException, InterruptedException, TimeoutException {
         say.accept(String.format(
                 Locale.ROOT,

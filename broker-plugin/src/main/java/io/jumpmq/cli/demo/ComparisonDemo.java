@@ -12,8 +12,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * {@code jumpmq demo compare}: a ring and a queue of the type elastic get the same messages at the same time, and have
- * the same consumers. Some keys are hot, one consumer is slow, and one key fails for a while.
+ * {@code jumpmq demo compare}: a ring and an elastic queue get the same messages at the same time, and have the same
+ * consumers. Some keys are hot, one consumer is slow, and one key fails for a while.
  */
 final class ComparisonDemo {
     /** The balancer decides once a second, and needs several rounds. */
@@ -45,7 +45,10 @@ final class ComparisonDemo {
         this.say = say;
     }
 
-    /** Good if the elastic queue kept every key in order. The other results also depend on how busy the machine is. */
+    /**
+     * The demo succeeds if the elastic queue kept every key in order. The other results also depend on how busy the
+     * machine is.
+     */
     static Finding run(Connection connection, Consumer<String> say)
             throws IOException, InterruptedException, TimeoutException {
         TroubledFleet elasticFleet = new TroubledFleet(MESSAGES, ComparisonDemo::nowMillis);

@@ -44,7 +44,9 @@ public final class DemoCommand implements Callable<Integer> {
     private static final String CONNECTION_NAME = "jumpmq demo";
     private static final int DEFAULT_MESSAGES = 150_000;
 
-    /** A predicted share of n keys is met within so many standard deviations: once in 15 million times it is not. */
+    /**
+     * The tolerance for a predicted share of keys, in standard deviations. Chance exceeds it once in 15 million runs.
+     */
     private static final double DEVIATIONS = 5.5;
 
     /** A broker that the demo starts for itself. */
@@ -85,7 +87,7 @@ public final class DemoCommand implements Callable<Integer> {
             description = "Output format. Default: text.")
     private Format format = Format.text;
 
-    /** The command; {@code embedded} starts a broker when there is none. */
+    /** Creates the command. {@code embedded} starts a broker if none is running. */
     public DemoCommand(Console console, Supplier<Embedded> embedded) {
         this(console, embedded, AmqpEndpoint.DEFAULT_URI);
     }
@@ -254,7 +256,7 @@ public final class DemoCommand implements Callable<Integer> {
         return good ? ExitCodes.OK : ExitCodes.NO;
     }
 
-    /** Whether the share of keys that moved is within chance of the predicted one. */
+    /** Whether the share of keys that moved matches the prediction within the tolerance. */
     static boolean isAsPredicted(double observed, double predicted, int keys) {
         double variance = Math.max(predicted * (1 - predicted), 1.0 / keys) / keys;
         return Math.abs(observed - predicted) <= DEVIATIONS * Math.sqrt(variance);

@@ -27,14 +27,14 @@ final class KeyedWorkload implements AutoCloseable {
     /** The header that carries a message's key. */
     static final String KEY_HEADER = "order";
 
-    /** The consumers of {@link #onQueue} requeue one delivery in so many. */
+    /** The consumers of {@link #onQueue} requeue one in this many deliveries. */
     static final int REQUEUE_ONE_IN = 100;
 
     private static final int PREFETCH = 50;
     private static final int MAX_UNPROCESSED = 2_000;
     private static final long TIMEOUT_SECONDS = 60;
 
-    /** A queue of the type elastic cannot be exclusive, so it expires if the demo is killed. */
+    /** An elastic queue cannot be exclusive, so it gets an expiry in case the demo is killed. */
     private static final int EXPIRES_MILLIS = 60_000;
 
     private enum Kind {
@@ -150,12 +150,12 @@ final class KeyedWorkload implements AutoCloseable {
                 tag -> {});
     }
 
-    /** The consumer gets no more messages, and finishes those that it has. */
+    /** Cancels a consumer, which still finishes the messages that it has. */
     void cancel(int consumer) throws IOException {
         Objects.requireNonNull(workers.remove(consumer)).channel.basicCancel(name(consumer));
     }
 
-    /** The consumer stops at once, and its channel closes with unacknowledged messages. */
+    /** Stops a consumer at once, and closes its channel with unacknowledged messages. */
     void crash(int consumer) throws IOException {
         Worker worker = Objects.requireNonNull(workers.remove(consumer));
         synchronized (this) {

@@ -40,7 +40,7 @@ final class OrderedDemo {
         channel.exchangeDeclare(exchange, "x-consistent-hash", false, true, Map.of("x-ordered", ordered));
     }
 
-    /** Good if the ordered ring kept every key in order. */
+    /** The demo succeeds if the ordered ring kept every key in order. */
     static Finding run(Connection connection, Consumer<String> say)
             throws IOException, InterruptedException, TimeoutException {
         say.accept("\nx-ordered: under a backlog, a queue joins and another one's weight doubles\n");

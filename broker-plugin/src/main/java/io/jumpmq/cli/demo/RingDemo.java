@@ -24,7 +24,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Consumer;
 
-/** {@code jumpmq demo ring}: messages spread over queues whose weights change, beside the prediction. */
+/**
+ * {@code jumpmq demo ring}: spreads messages over queues whose weights change, and compares the result with the
+ * prediction.
+ */
 final class RingDemo {
     private static final int BATCH = 500;
     private static final long TIMEOUT_MILLIS = 60_000;
@@ -43,10 +46,10 @@ final class RingDemo {
     private final Map<String, Integer> weights = new LinkedHashMap<>();
     private final List<String> names = new ArrayList<>();
 
-    /** By message, the number of the queue that it came to; -1 before it has. */
+    /** By message, the number of the queue that received it; -1 until it arrives. */
     private volatile AtomicIntegerArray owners = new AtomicIntegerArray(0);
 
-    /** Messages of this step that have not come yet. */
+    /** Counts this step's messages that have not arrived yet. */
     private volatile CountDownLatch arrivals = new CountDownLatch(0);
 
     private final List<Map<String, Object>> steps = new ArrayList<>();
@@ -130,7 +133,7 @@ final class RingDemo {
         return verdict.isUniform() && asPredicted;
     }
 
-    /** Binds or unbinds; the share of keys that should move with it. */
+    /** Binds or unbinds a queue, and returns the predicted share of keys that move. */
     private double change(String queue, int weight) throws IOException {
         String real = exchange + "-" + queue;
         Integer old = weights.get(queue);
@@ -142,7 +145,7 @@ final class RingDemo {
         if (old == null) {
             listen(queue, real);
         } else if (!inPlace) {
-            publishing.queueUnbind(real, exchange, String.valueOf(old)); // Elsewhere a second binding changes nothing.
+            publishing.queueUnbind(real, exchange, String.valueOf(old)); // Other brokers ignore a second binding.
         }
         publishing.queueBind(real, exchange, String.valueOf(weight));
         weights.put(queue, weight);

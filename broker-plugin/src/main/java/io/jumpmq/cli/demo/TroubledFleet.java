@@ -4,8 +4,8 @@ import java.util.BitSet;
 import java.util.function.LongSupplier;
 
 /**
- * The consumers of one side of {@link ComparisonDemo}: one is slow, and one key fails for a while. Measures how the
- * messages fare. Messages are numbered from 0 in the order of publishing.
+ * The consumers of one side of {@link ComparisonDemo}: one is slow, and one key fails for a while. This class also
+ * measures the backlog and the delays. Messages are numbered from 0 in the order of publishing.
  */
 final class TroubledFleet implements KeyedWorkload.Handler {
     static final int CONSUMERS = 8;
@@ -57,13 +57,15 @@ final class TroubledFleet implements KeyedWorkload.Handler {
         this.keyFails = keyFails;
     }
 
-    /** To be called before each message is published. */
+    /** Must be called before each message is published. */
     synchronized void publishing(int key) {
         waiting.set(published, key != FAILING_KEY);
         publishedAtMillis[published++] = clockMillis.getAsLong();
     }
 
-    /** With more, a ring's consumer would process a key's later messages ahead of one that it has requeued. */
+    /**
+     * With a higher prefetch, a ring's consumer would process a key's later messages ahead of one that it has requeued.
+     */
     @Override
     public int prefetch() {
         return 1;

@@ -20,8 +20,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options that say where the broker is and who asks. What is not given comes from the environment, then from
- * {@code ~/.jumpmqrc}; there is no option for a password, which everybody could read in the list of processes.
+ * The options for the broker's address and the credentials. Missing values come from the environment, then from {@code
+ * ~/.jumpmqrc}. There is no password option, because any user could read it in the process list.
  */
 public final class Connect {
     private static final String FILE = ".jumpmqrc";
@@ -76,9 +76,9 @@ public final class Connect {
     }
 
     /**
-     * The client that these options mean.
+     * Creates the client for these options.
      *
-     * @throws IllegalArgumentException when they make no sense
+     * @throws IllegalArgumentException if they are invalid
      */
     public ManagementClient client() {
         return client(System.getenv(), Path.of(System.getProperty("user.home", "")));
@@ -131,7 +131,7 @@ public final class Connect {
                 return uri;
             }
         } catch (URISyntaxException e) {
-            // Said below, without what may be a password.
+            // The error below omits the text, which may contain a password.
         }
         throw new IllegalArgumentException("--uri must be an HTTP or HTTPS URL such as http://localhost:15672");
     }
@@ -150,7 +150,7 @@ public final class Connect {
         }
     }
 
-    /** Lines of {@code key = value}: uri, username, password, cacert. */
+    /** Reads lines of {@code key = value}, with the keys uri, username, password and cacert. */
     private static Map<String, String> read(Path file) {
         Map<String, String> values = new LinkedHashMap<>();
         if (!Files.isRegularFile(file)) {
@@ -186,7 +186,7 @@ public final class Connect {
                 throw new IllegalArgumentException(file + " is readable by other users; run: chmod 600 " + file);
             }
         } catch (UnsupportedOperationException | IOException e) {
-            // Where there are no such permissions, there is nothing to check.
+            // A file system without POSIX permissions has nothing to check.
         }
     }
 }

@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param prefix the API's path prefix; may be empty
  */
 public record LocalLogin(long pid, int port, String prefix, String secret) {
-    /** The address of that port. */
+    /** The address on which the local login port listens. */
     public static final String HOST = "127.0.0.1";
 
     /** Replaces the file atomically. Creates its directory, but not a missing home directory above that. */

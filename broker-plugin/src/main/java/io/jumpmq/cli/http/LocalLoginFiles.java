@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where nodes write their {@link LocalLogin} and commands find it. Each management listener has a file that is named
- * after its address, so a command never reaches another node than the one it means.
+ * The files in which nodes write their {@link LocalLogin} and commands find it. Each management listener has a file
+ * that is named after its address, so a command never reaches the wrong node.
  *
- * @param exclusive whether the directory belongs to a single node, which then is the default at any address
+ * @param exclusive whether the directory belongs to a single node, which is then the default at any address
  */
 public record LocalLoginFiles(Path directory, boolean exclusive) {
-    /** Names a directory that belongs to a single node. */
+    /** The environment variable that names a single node's directory. */
     public static final String VARIABLE = "JUMPMQ_RUNTIME_DIR";
 
     private static final Path OF_DEBIAN_SERVICE = Path.of("/run/jumpmq");

@@ -28,14 +28,14 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Talks to the management API of a broker, JumpMQ's or RabbitMQ's. */
+/** A client for the management API of JumpMQ or RabbitMQ. */
 public final class ManagementClient {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int CONNECT_MILLIS = 10_000;
     private static final int READ_MILLIS = 120_000;
     private static final String WHOAMI = "/api/whoami";
 
-    /** What a web server answers to a path outside the API. */
+    /** The statuses with which a web server answers a path outside the API. */
     private static final Set<Integer> WRONG_PATH = Set.of(400, 404, 405);
 
     private static final Pattern PADDED = Pattern.compile("^[\\h\"']|[\\h\"']$");
@@ -48,10 +48,10 @@ public final class ManagementClient {
     private final Supplier<Optional<LocalLogin>> local;
 
     /**
-     * A client.
+     * Creates a client.
      *
-     * @param base where the API's host is, as {@code http://localhost:15672}
-     * @param tls what makes sockets for https; null: what Java has for it
+     * @param base the server's URL, such as {@code http://localhost:15672}
+     * @param tls the socket factory for https; null for Java's default
      * @param local a login to prefer; looked up for each request, because a node may start while a command waits
      */
     ManagementClient(
@@ -70,12 +70,12 @@ public final class ManagementClient {
         this.authorization = "Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(UTF_8));
     }
 
-    /** The same, as another user. */
+    /** Returns a copy that logs in as another user. */
     public ManagementClient as(String otherUser, String password) {
         return new ManagementClient(base, otherUser, password, tls, Optional::empty);
     }
 
-    /** Where it asks. */
+    /** The server's URL. */
     public URI base() {
         return base;
     }
@@ -87,7 +87,7 @@ public final class ManagementClient {
                 .orElseGet(base::toString);
     }
 
-    /** A path below {@code /api} whose segments may hold any character. */
+    /** Builds a path below {@code /api}. The segments may contain any character. */
     public static String path(String... segments) {
         StringBuilder path = new StringBuilder("/api");
         for (String segment : segments) {
@@ -96,41 +96,38 @@ public final class ManagementClient {
         return path.toString();
     }
 
-    /** A text for a path's segment or a query's value. */
+    /** Percent-encodes a path segment or a query value. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, UTF_8).replace("+", "%20");
     }
 
     /**
-     * Reads a document.
+     * Fetches a document.
      *
-     * @throws ManagementException when it is not there, or nobody answers
+     * @throws ManagementException if it does not exist, or the broker does not answer
      */
     public JsonNode get(String path) {
         return ask("GET", path, null);
     }
 
-    /** Makes or replaces something. */
     public JsonNode put(String path, Object document) {
         return ask("PUT", path, document);
     }
 
-    /** Has something done. */
     public JsonNode post(String path, Object document) {
         return ask("POST", path, document);
     }
 
-    /** Deletes something. */
     public void delete(String path) {
         ask("DELETE", path, null);
     }
 
-    /** Deletes what a document names, and returns the answer. */
+    /** Sends a DELETE request with a body, and returns the answer. */
     public JsonNode delete(String path, Object document) {
         return ask("DELETE", path, document);
     }
 
-    /** Closes a connection, or several, and tells their clients why. */
+    /** Closes one or more connections, and sends the reason to their clients. */
     public void close(String path, String reason) {
         ask("DELETE", path, null, "X-Reason", reason);
     }
@@ -238,7 +235,7 @@ public final class ManagementClient {
         try {
             return answer.length == 0 ? MissingNode.getInstance() : MAPPER.readTree(answer);
         } catch (IOException e) {
-            return MissingNode.getInstance(); // Then the status has to say it.
+            return MissingNode.getInstance(); // The body is not JSON, so only the status describes the result.
         }
     }
 

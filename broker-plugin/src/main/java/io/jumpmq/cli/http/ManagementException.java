@@ -3,14 +3,14 @@ package io.jumpmq.cli.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 
-/** The broker could not be reached, or has refused; the message says what to do next. */
+/** The broker was unreachable or refused a request. The message says what to do next. */
 public final class ManagementException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Of requests that were never answered. */
+    /** The status of a request that got no answer. */
     public static final int NO_ANSWER = 0;
 
-    /** Of requests to a broker that is stopped, or cannot do it now. */
+    /** The status from a broker that is stopped or temporarily unavailable. */
     public static final int STOPPED = 503;
 
     private static final int NOT_FOUND = 404;
@@ -21,10 +21,10 @@ public final class ManagementException extends RuntimeException {
     private final transient JsonNode document;
 
     /**
-     * A failure.
+     * Creates the exception.
      *
      * @param status the HTTP status, or {@link #NO_ANSWER}
-     * @param document what was answered; a missing node when that was nothing, or no JSON
+     * @param document the response body; a missing node if it was empty or not JSON
      */
     public ManagementException(int status, String message, JsonNode document) {
         super(message);
@@ -32,7 +32,7 @@ public final class ManagementException extends RuntimeException {
         this.document = document;
     }
 
-    /** Nobody has answered, or not a broker. */
+    /** An error for a request that no broker answered. */
     static ManagementException withoutAnswer(String message) {
         return new ManagementException(NO_ANSWER, message, MissingNode.getInstance());
     }
@@ -46,12 +46,12 @@ public final class ManagementException extends RuntimeException {
         return status;
     }
 
-    /** Whether the path leads to nothing, and the answer says no more than that. */
+    /** Whether the answer is a plain "not found", without a more specific error. */
     public boolean isNotFound() {
         return status == NOT_FOUND && document.path("reason").asText(PLAINLY).equals(PLAINLY);
     }
 
-    /** What was answered; a missing node when that was nothing, or no JSON. */
+    /** The response body; a missing node if it was empty or not JSON. */
     public JsonNode document() {
         return document;
     }

@@ -14,15 +14,15 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Trust in the authorities of a file, and in no others. */
+/** TLS that trusts only the CAs in one file. */
 final class Trust {
     private Trust() {}
 
     /**
-     * Makes sockets that trust servers with certificates of these authorities.
+     * Creates a socket factory that trusts the servers with certificates from these CAs.
      *
-     * @param file certificates, PEM
-     * @throws IllegalArgumentException when it cannot be read, or holds something else
+     * @param file the CA certificates, in PEM format
+     * @throws IllegalArgumentException if the file cannot be read, or has no certificates
      */
     static SSLSocketFactory in(Path file) {
         try {
@@ -51,7 +51,7 @@ final class Trust {
                 return authorities;
             }
         } catch (CertificateException e) {
-            // Said below: what else it may be helps nobody.
+            // The error is thrown below; the parser's details would not help the user.
         }
         throw new IllegalArgumentException("--cacert " + file + " contains no PEM certificates");
     }

@@ -18,12 +18,11 @@ public final class MarkdownReference {
             """;
     private static final Pattern MARKUP = Pattern.compile("[\\\\`*<|\\[~]");
 
-    /** A row that this many commands have is explained once. */
+    /** A row that appears in this many commands is explained only once. */
     private static final int SHARED_BY = 10;
 
     private MarkdownReference() {}
 
-    /** The page. */
     public static String of(CommandHelp root) {
         List<Row> rows = root.withDescendants()
                 .flatMap(command -> command.tables().stream())

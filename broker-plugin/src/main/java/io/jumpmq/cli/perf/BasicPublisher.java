@@ -33,14 +33,14 @@ final class BasicPublisher extends Publisher implements Link.Receiver {
         }
     }
 
-    /** Behind the method's id, a short, the exchange and a length. */
+    /** The key follows the method id, a reserved short, the exchange and a length octet. */
     @Override
     int keyOffset() {
         int prefix = FrameReader.OVERHEAD - 1 + Integer.BYTES + Short.BYTES;
         return prefix + 1 + plan.exchange().getBytes(UTF_8).length + 1;
     }
 
-    /** The last frame's end, and what is between the frames of a body that takes several. */
+    /** The last frame's end octet, plus the framing between the frames of a body that needs several. */
     @Override
     int tailBytes() {
         int max = link.frameMax() - FrameReader.OVERHEAD;
@@ -92,7 +92,7 @@ final class BasicPublisher extends Publisher implements Link.Receiver {
         link.receive(this);
     }
 
-    /** Acks, nacks and returns. */
+    /** Handles acks, nacks and returns. */
     @Override
     public void frame(FrameReader frame, ByteBuf in) {
         if (frame.type() != FrameReader.METHOD) {

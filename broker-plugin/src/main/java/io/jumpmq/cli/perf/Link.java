@@ -12,7 +12,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.Map;
 
-/** A connection with one channel, blocking: a thread may write while another reads. */
+/** A blocking AMQP 0-9-1 connection with one channel. One thread may write while another reads. */
 final class Link implements Closeable {
     private static final int CHANNEL = 1;
 
@@ -29,7 +29,7 @@ final class Link implements Closeable {
     /**
      * Connects, logs in and opens a channel.
      *
-     * @throws IOException when there is nobody, or the broker turns us away; the message says why
+     * @throws IOException if the broker is unreachable or refuses the connection
      */
     static Link open(Target target) throws IOException {
         return Wire.open(target, wire -> {
@@ -55,7 +55,7 @@ final class Link implements Closeable {
                         "en_US"));
         Method.ConnectionTune tune = await(Method.ConnectionTune.class);
         frameMax = (int) tune.frameMax();
-        // No heartbeats: whoever measures does not want to measure them, and the sockets are busy.
+        // Heartbeats are off, because they would disturb the measurement and the sockets are busy anyway.
         send(0, new Method.ConnectionTuneOk(tune.channelMax(), tune.frameMax(), 0));
         send(0, new Method.ConnectionOpen(target.vhost()));
         await(Method.ConnectionOpenOk.class);
@@ -83,7 +83,7 @@ final class Link implements Closeable {
         write(out);
     }
 
-    /** Writes all that is in the buffer, and empties it. */
+    /** Writes the whole buffer, and empties it. */
     void write(ByteBuf out) throws IOException {
         wire.write(out);
     }
@@ -98,7 +98,7 @@ final class Link implements Closeable {
         }
     }
 
-    /** Throws when the broker closes the channel or the connection. */
+    /** Throws if the method closes the channel or the connection. */
     private static void refuse(Method method) throws IOException {
         if (method instanceof Method.ConnectionClose close) {
             throw new IOException("broker error: " + close.replyText());
@@ -118,15 +118,15 @@ final class Link implements Closeable {
         }
     }
 
-    /** Told of the frames that {@link #receive} has read. */
+    /** Receives the frames that {@link #receive} has read. */
     interface Receiver {
         void frame(FrameReader frame, ByteBuf in) throws IOException;
 
-        /** All that came with one read has been told. */
+        /** Called after all frames of one socket read. */
         void pause() throws IOException;
     }
 
-    /** Hands on what has come, waiting if nothing has; returns when the socket is closed. */
+    /** Passes frames to the receiver as they arrive, until the socket is closed. */
     void receive(Receiver receiver) throws IOException {
         try {
             while (true) {
@@ -140,7 +140,7 @@ final class Link implements Closeable {
                 wire.read();
             }
         } catch (java.nio.channels.ClosedChannelException e) {
-            // Then we have closed it ourselves.
+            // This process has closed the socket.
         }
     }
 

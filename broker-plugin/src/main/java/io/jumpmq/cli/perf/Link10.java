@@ -28,7 +28,7 @@ import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.SenderSettleMode;
 import org.jspecify.annotations.Nullable;
 
-/** A connection of AMQP 1.0 with one session and one link, blocking: a thread may write while another reads. */
+/** A blocking AMQP 1.0 connection with one session and one link. One thread may write while another reads. */
 final class Link10 implements Closeable {
     private static final int MAX_FRAME_BYTES = 1 << 20;
 
@@ -41,7 +41,7 @@ final class Link10 implements Closeable {
     /**
      * Connects, logs in and begins a session.
      *
-     * @throws IOException when there is nobody, or the broker turns us away; the message says why
+     * @throws IOException if the broker is unreachable or refuses the connection
      */
     static Link10 open(io.jumpmq.cli.perf.Target target) throws IOException {
         return Wire.open(target, wire -> {
@@ -86,7 +86,7 @@ final class Link10 implements Closeable {
         wire.in.skipBytes(Long.BYTES);
     }
 
-    /** Attaches the link, and waits until the broker has. */
+    /** Attaches the link, and waits for the broker's attach. */
     void attach(Role role, @Nullable String from, @Nullable String to, boolean settled) throws IOException {
         Attach attach = new Attach();
         attach.setName("perf");
@@ -125,15 +125,15 @@ final class Link10 implements Closeable {
         }
     }
 
-    /** Told of the frames that {@link #receive} has read. */
+    /** Receives the frames that {@link #receive} has read. */
     interface Receiver {
         void frame(Object body, ByteBuf payload);
 
-        /** All that came with one read has been told. */
+        /** Called after all frames of one socket read. */
         void pause() throws IOException;
     }
 
-    /** Hands on what has come, waiting if nothing has; returns when the socket is closed. */
+    /** Passes frames to the receiver as they arrive, until the socket is closed. */
     void receive(Receiver receiver) throws IOException {
         try {
             while (true) {
@@ -146,11 +146,11 @@ final class Link10 implements Closeable {
                 }
             }
         } catch (java.nio.channels.ClosedChannelException e) {
-            // Then we have closed it ourselves.
+            // This process has closed the socket.
         }
     }
 
-    /** The next frame; null when there is no whole one. Throws when the broker ends link, session or connection. */
+    /** The next complete frame, or null. Throws if the broker ends the link, the session or the connection. */
     private FrameCodec.@Nullable Frame next(int type) throws IOException {
         try {
             FrameCodec.Frame frame = FrameCodec.get().read(wire.in, type, MAX_FRAME_BYTES);

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/** What all workers have counted. */
+/** The counters and latencies of all publishers and consumers. */
 final class Meter {
     private static final long MAX_MICROS = TimeUnit.HOURS.toMicros(1);
     private static final int DIGITS = 3;
@@ -18,7 +18,7 @@ final class Meter {
     final Recorder latency = new Recorder(MAX_MICROS, DIGITS);
     final Recorder confirmLatency = new Recorder(MAX_MICROS, DIGITS);
 
-    /** The times of one interval, and of all before. */
+    /** The latencies of all intervals so far. */
     private final Histogram latencyInAll = new Histogram(MAX_MICROS, DIGITS);
 
     private final Histogram confirmsInAll = new Histogram(MAX_MICROS, DIGITS);
@@ -27,14 +27,14 @@ final class Meter {
         recorder.recordValue(Math.max(0, Math.min(MAX_MICROS, nanos / 1000)));
     }
 
-    /** Times of deliveries since the last call, in microseconds from publishing to receiving. */
+    /** The delivery latencies since the last call, in microseconds from publishing to receiving. */
     Histogram latencies() {
         Histogram interval = latency.getIntervalHistogram();
         latencyInAll.add(interval);
         return interval;
     }
 
-    /** Times of confirms since the last call, in microseconds. */
+    /** The confirm latencies since the last call, in microseconds. */
     Histogram confirmLatencies() {
         Histogram interval = confirmLatency.getIntervalHistogram();
         confirmsInAll.add(interval);

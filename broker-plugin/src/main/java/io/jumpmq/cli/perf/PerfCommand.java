@@ -48,7 +48,7 @@ public final class PerfCommand implements Callable<Integer> {
     private final Console console;
 
     @Option(names = "--help", usageHelp = true, description = "Show this help message and exit.")
-    @SuppressWarnings("UnusedVariable") // picocli acts on it.
+    @SuppressWarnings("UnusedVariable") // picocli handles this option.
     private boolean help;
 
     @Option(

@@ -11,11 +11,11 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends messages as fast as it may: the frames of one message lie ready, and only the time and the key are put in. What fits
- * into a batch goes with one write.
+ * Publishes as fast as its limits allow. A message's frames are encoded in advance, and only the timestamp and the key
+ * are filled in. Each batch is sent with one write.
  */
 abstract class Publisher implements Runnable {
-    /** How messages look and how many there are. */
+    /** The shape, number and rate of the messages. */
     record Plan(
             String exchange,
             String routingKey,
@@ -40,7 +40,7 @@ abstract class Publisher implements Runnable {
     private final SplittableRandom random;
     private final ByteBuf batch = Unpooled.directBuffer(2 * BATCH_BYTES);
 
-    /** When each message was sent that waits for its confirm. */
+    /** The send time of each unconfirmed message. */
     private final long[] sentAt;
 
     private volatile long sent;
@@ -55,29 +55,29 @@ abstract class Publisher implements Runnable {
         this.sentAt = plan.confirms > 0 ? new long[RING] : new long[0];
     }
 
-    /** Says what comes before the first message. */
+    /** Sends the commands that must precede the first message. */
     abstract void begin() throws IOException;
 
-    /** The bytes of a message with this key, whose body is at their end but for {@link #tailBytes}. */
+    /** Encodes a message with this key. Its body comes last, followed only by {@link #tailBytes}. */
     abstract byte[] template(String key);
 
-    /** Where the key is in them. */
+    /** The offset of the key in a template. */
     abstract int keyOffset();
 
-    /** How much follows a body. */
+    /** The number of bytes that follow the body. */
     abstract int tailBytes();
 
-    /** Puts a message's number into its bytes, if they have one. */
+    /** Writes a message's number into its frames, if the protocol needs one. */
     void putNumber(ByteBuf out, int start, long number) {}
 
-    /** How many messages the broker lets it send in all. */
+    /** The total number of messages for which the broker has given credit. */
     long limit() {
         return Long.MAX_VALUE;
     }
 
     abstract void write(ByteBuf out) throws IOException;
 
-    /** Reads what the broker answers until the socket is closed. */
+    /** Reads the broker's answers until the socket is closed. */
     abstract void read() throws IOException;
 
     @Override
@@ -124,7 +124,7 @@ abstract class Publisher implements Runnable {
         }
     }
 
-    /** How many may be sent now: by the rate, by what is not confirmed, by what is wanted in all. */
+    /** How many messages may be sent now, given the credit, the rate, the unconfirmed messages and the total count. */
     private int allowed(long number, long start) {
         long may = Math.min(MAX_PER_BATCH, limit() - number);
         if (plan.rate > 0) {
@@ -159,7 +159,7 @@ abstract class Publisher implements Runnable {
         }
     }
 
-    /** The frames of a message, one set for each key if keys repeat. */
+    /** The encoded messages, one for each key if keys repeat. */
     private byte[][] templates() {
         byte[][] templates = new byte[Math.max(1, plan.distinctKeys)][];
         for (int i = 0; i < templates.length; i++) {
@@ -179,7 +179,7 @@ abstract class Publisher implements Runnable {
         }
     }
 
-    /** The broker has answered for messages, each of which counts once. */
+    /** Counts the broker's answer for a range of messages. Each message counts only once. */
     final void answered(long from, long to, LongAdder outcome) {
         long now = System.nanoTime();
         for (long number = from; number <= to; number++) {
@@ -194,7 +194,7 @@ abstract class Publisher implements Runnable {
         }
     }
 
-    /** All that came with one read has been told. */
+    /** Called after all frames of one socket read. */
     public final void pause() {
         settled = answered;
     }

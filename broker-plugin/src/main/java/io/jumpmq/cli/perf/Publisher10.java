@@ -13,9 +13,12 @@ import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.Role;
 
-/** Publishes over AMQP 1.0: every message says by its address where it goes. */
+/** Publishes over AMQP 1.0. Each message names its destination in its {@code to} property. */
 final class Publisher10 extends Publisher implements Link10.Receiver {
-    /** Where the delivery's id is: behind the frame's header, the transfer's descriptor and list, a handle and a type. */
+    /**
+     * The offset of the delivery id: after the frame header, the transfer's descriptor and list header, the handle and
+     * a type code.
+     */
     private static final int ID_AT = 8 + 3 + 3 + 1 + 1;
 
     private static final int TAG_AT = ID_AT + Integer.BYTES + 2;
@@ -37,7 +40,10 @@ final class Publisher10 extends Publisher implements Link10.Receiver {
         return plan.exchange().isEmpty() ? "/queues/" + key : "/exchanges/" + plan.exchange() + "/" + key;
     }
 
-    /** Behind the transfer, a header, and of the properties descriptor, list, two nulls, and type and length of a string. */
+    /**
+     * The key follows the transfer, the header section, and the start of the properties: descriptor, list header, two
+     * nulls, and a string's type and length.
+     */
     @Override
     int keyOffset() {
         return TAG_AT + Integer.BYTES + 2 + 7 + 6 + 2 + 2 + address("").getBytes(UTF_8).length;
@@ -48,7 +54,7 @@ final class Publisher10 extends Publisher implements Link10.Receiver {
         return 0;
     }
 
-    /** By hand, as the codec would choose the shortest form of each number. */
+    /** Encodes by hand for fixed offsets, because the codec would choose the shortest form of each number. */
     @Override
     byte[] template(String key) {
         byte[] to = address(key).getBytes(UTF_8);
@@ -82,7 +88,7 @@ final class Publisher10 extends Publisher implements Link10.Receiver {
         return ByteBufUtil.getBytes(out.setInt(0, out.readableBytes()));
     }
 
-    /** Ids begin with 0, numbers with 1. */
+    /** Delivery ids start at 0, and message numbers at 1. */
     @Override
     void putNumber(ByteBuf out, int start, long number) {
         out.setInt(start + ID_AT, (int) number - 1);

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** When a measurement is over, and why. */
+/** Decides when a measurement ends, and keeps the failure that ended it. */
 final class Run {
     private final CountDownLatch over = new CountDownLatch(1);
     private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
@@ -17,10 +17,11 @@ final class Run {
     private final boolean endsWithReceiving;
 
     /**
-     * A measurement.
+     * Creates a measurement.
      *
-     * @param publishers how many there are; the end of the last one may be the end
-     * @param toReceive over when so many have come; 0: when the publishers are done, or somebody ends it
+     * @param publishers the number of publishers
+     * @param toReceive the number of received messages that ends it; with 0, it ends when all publishers are done or
+     *     {@link #end} is called
      */
     Run(int publishers, long toReceive) {
         this.publishers = new AtomicInteger(publishers);
@@ -36,7 +37,7 @@ final class Run {
         over.countDown();
     }
 
-    /** Something went wrong; only the first counts, and nothing that follows from the end. */
+    /** Ends the run with a failure. Failures after the end are ignored. */
     void fail(IOException cause) {
         if (!isOver()) {
             failure.compareAndSet(null, cause);
@@ -60,7 +61,7 @@ final class Run {
         }
     }
 
-    /** Waits; whether it is over. */
+    /** Waits for at most this time, and returns whether the run is over. */
     boolean await(long millis) throws InterruptedException {
         return over.await(millis, TimeUnit.MILLISECONDS);
     }

@@ -8,7 +8,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 
-/** Receives messages and acknowledges what came with one read at once. */
+/** Consumes messages, and acknowledges all messages of one socket read together. */
 final class Subscriber implements Runnable, Link.Receiver {
     private static final int HEADER_BODY_SIZE_AT = 4;
 
@@ -34,7 +34,7 @@ final class Subscriber implements Runnable, Link.Receiver {
         this.run = run;
     }
 
-    /** Subscribes; nothing is lost of what is published from here on. */
+    /** Starts the consumer, which receives every message that is published from now on. */
     void subscribe() throws IOException {
         if (prefetch > 0) {
             link.call(new Method.BasicQos(0, prefetch, false), Method.BasicQosOk.class);

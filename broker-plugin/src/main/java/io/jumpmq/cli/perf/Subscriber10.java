@@ -9,9 +9,9 @@ import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.Transfer;
 
-/** Receives messages over AMQP 1.0; what came with one read is accepted at once, and has credit again. */
+/** Consumes messages over AMQP 1.0. It accepts all messages of one socket read together, and renews their credit. */
 final class Subscriber10 implements Runnable, Link10.Receiver {
-    /** Where none is asked for. */
+    /** The link credit if no prefetch is given. */
     private static final int CREDIT = 10_000;
 
     private final Link10 link;
@@ -35,7 +35,7 @@ final class Subscriber10 implements Runnable, Link10.Receiver {
         this.run = run;
     }
 
-    /** Subscribes; nothing is lost of what is published from here on. */
+    /** Starts the consumer, which receives every message that is published from now on. */
     void subscribe() throws IOException {
         link.attach(Role.RECEIVER, "/queues/" + queue, null, settled);
         flow();

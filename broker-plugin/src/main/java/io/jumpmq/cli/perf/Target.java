@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A broker to talk to, from a URI such as {@code amqp://user:password@host:5672/vhost}. */
+/** A broker's address and credentials, from a URI such as {@code amqp://user:password@host:5672/vhost}. */
 record Target(String host, int port, String user, String password, String vhost, int handshakeMillis) {
     private static final int DEFAULT_PORT = 5672;
     private static final String INVALID =
@@ -17,9 +17,9 @@ record Target(String host, int port, String user, String password, String vhost,
     private static final Pattern TIMEOUT = Pattern.compile("(?:^|&)connection_timeout=([^&]*)");
 
     /**
-     * Reads a URI.
+     * Parses a URI.
      *
-     * @throws IllegalArgumentException when it is none, or not for plain AMQP
+     * @throws IllegalArgumentException if it is malformed, or its scheme is not plain AMQP
      */
     static Target parse(String text) {
         URI uri;
@@ -60,7 +60,7 @@ record Target(String host, int port, String user, String password, String vhost,
         return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
-    /** Without the password. */
+    /** Leaves the password out. */
     @Override
     public String toString() {
         return host + ":" + port;

@@ -15,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A blocking socket: a thread may write while another reads. */
+/** A blocking socket. One thread may write while another reads. */
 final class Wire implements Closeable {
     private static final int READ_BYTES = 256 << 10;
 
-    /** What has come and was not taken out yet. */
+    /** The received bytes that are not consumed yet. */
     final ByteBuf in = Unpooled.buffer(READ_BYTES * 2);
 
     private final SocketChannel socket;
@@ -68,7 +68,7 @@ final class Wire implements Closeable {
         }
     }
 
-    /** Writes all that is in the buffer, and empties it. */
+    /** Writes the whole buffer, and empties it. */
     void write(ByteBuf out) throws IOException {
         ByteBuffer bytes = out.nioBuffer();
         while (bytes.hasRemaining()) {
@@ -77,7 +77,7 @@ final class Wire implements Closeable {
         out.clear();
     }
 
-    /** Waits for more. */
+    /** Blocks until more bytes have arrived. */
     void read() throws IOException {
         in.discardReadBytes();
         in.ensureWritable(READ_BYTES);

@@ -1,4 +1,4 @@
-/** A load generator for any AMQP 0-9-1 broker, on our own codec: {@code jumpmq perf}. */
+/** {@code jumpmq perf}: a load generator for any AMQP 0-9-1 or AMQP 1.0 broker. */
 @NullMarked
 package io.jumpmq.cli.perf;
 

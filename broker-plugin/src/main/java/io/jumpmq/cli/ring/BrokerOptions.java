@@ -9,7 +9,7 @@ import io.jumpmq.cli.http.ManagementException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Which broker, and which of its virtual hosts. */
+/** The options that select a broker and one of its virtual hosts. */
 final class BrokerOptions {
     @Mixin
     private final Connect connect = new Connect();

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 final class DrainWait {
     private static final long POLL_MILLIS = 200;
 
-    /** How long a node or a queue may be unreachable; as long as clients wait for a failover. */
+    /** How long a node or a queue may be unreachable. Clients wait equally long for a failover. */
     private static final long OUTAGE_SECONDS = 30;
 
     private static final long LOG_SECONDS = 10;
@@ -53,7 +53,7 @@ final class DrainWait {
         }
     }
 
-    /** Refuses a change that could not be waited for, before it is made. */
+    /** Refuses a change that the command could not wait for, before the change is made. */
     void check(LiveRing ring, RingChange<String> change) {
         if (!wanted || !change.changed()) {
             return;
@@ -106,7 +106,7 @@ final class DrainWait {
                 + "' has no change to these weights; check the backlogs with 'jumpmq ctl list_queues'");
     }
 
-    /** One wait. */
+    /** The state of one wait, which polls the broker. */
     private final class Polling {
         private final LiveRing ring;
         private final long epoch;
@@ -188,7 +188,7 @@ final class DrainWait {
         }
     }
 
-    /** The queues in one state. */
+    /** The names of the queues in this state. */
     private static List<String> named(JsonNode answer, String state) {
         List<String> names = new ArrayList<>();
         for (JsonNode queue : answer.path("queues")) {

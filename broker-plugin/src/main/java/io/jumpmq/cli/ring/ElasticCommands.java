@@ -33,7 +33,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code jumpmq queues members | locate | preview | set}: they follow the conventions of {@code jumpmq ring}, not rabbitmq-queues. */
+/**
+ * {@code jumpmq queues members | locate | preview | set}. These commands follow the conventions of {@code jumpmq ring},
+ * not those of rabbitmq-queues.
+ */
 public final class ElasticCommands {
     private ElasticCommands() {}
 
@@ -42,7 +45,7 @@ public final class ElasticCommands {
         String format(List<String> columns, Iterable<JsonNode> documents, Style style, boolean headers);
     }
 
-    /** Adds them to {@code jumpmq queues}. */
+    /** Adds these commands to {@code jumpmq queues}. */
     public static CommandLine addTo(CommandLine queues, Console console, Tables tables) {
         return queues.addSubcommand(new Members(console, tables))
                 .addSubcommand(new Locate(console, tables))
@@ -180,7 +183,7 @@ public final class ElasticCommands {
         }
     }
 
-    /** A command that shows what a change of weights moves. */
+    /** A command that shows which keys a change of weights moves. */
     private abstract static class OfWeights extends OfQueue {
         @Option(
                 names = "--unset",

@@ -12,7 +12,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** The broker's documents about an elastic queue, as text for people. Member ids are never shortened: other commands take them. */
+/**
+ * Formats the broker's documents about an elastic queue as text. Member ids are never shortened, because other commands
+ * take them as arguments.
+ */
 final class ElasticReport {
     private ElasticReport() {}
 

@@ -5,7 +5,7 @@ import io.jumpmq.cli.common.UsageException;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** Whether keys may move. */
+/** The user's consent to move keys. */
 final class MoveConsent {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;

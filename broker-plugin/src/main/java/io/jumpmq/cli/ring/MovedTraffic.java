@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.stream.Collectors;
 
-/** What a preview says about messages, as text and as fields for JSON. */
+/** The share of messages that a ring change would move, as text and as fields for JSON. */
 final class MovedTraffic {
-    /** For a comparison of two rings. */
+    /** No traffic information, as for a comparison of two rings. */
     static final MovedTraffic UNKNOWN = of(MissingNode.getInstance());
 
     private static final int MAX_KEYS = 10;
@@ -26,7 +26,7 @@ final class MovedTraffic {
         return new MovedTraffic(preview);
     }
 
-    /** For a change of a ring file, which has only the warnings that follow from its buckets. */
+    /** For a change of a ring file, where only the warnings that follow from the buckets are known. */
     static MovedTraffic ofFile(RingChange<String> change) {
         return of(Json.MAPPER.valueToTree(Map.of("warnings", new RingWarnings<>(change, RingFile::shown).ofBuckets())));
     }
@@ -52,7 +52,10 @@ final class MovedTraffic {
         return !PauseReport.moving(preview).isEmpty();
     }
 
-    /** A line with both shares, one for each hot or paused key that moves, and an ordered ring's wait. */
+    /**
+     * A line with the shares of keys and of messages, a line for each hot or paused key that moves, and an ordered
+     * ring's expected wait.
+     */
     String text(double keyShare) {
         return RingReport.percent(keyShare) + " of all keys move" + textAfter(", with");
     }

@@ -10,7 +10,7 @@ final class PauseReport {
 
     private PauseReport() {}
 
-    /** From a preview; empty if no paused key moves. */
+    /** Describes the paused keys that a preview would move; empty if there are none. */
     static String moving(JsonNode preview) {
         return lines(
                 preview.path("moved_paused_keys").valueStream().toList(),
@@ -21,7 +21,7 @@ final class PauseReport {
                 "A pause does not follow its key: the new queue delivers the key's later messages.\n");
     }
 
-    /** From a ring's document; empty if no change has left a pause behind. */
+    /** Describes the pauses that earlier changes left behind, from a ring's document; empty if there are none. */
     static String leftBehind(JsonNode ring) {
         String text = lines(
                 ring.path("paused_keys")

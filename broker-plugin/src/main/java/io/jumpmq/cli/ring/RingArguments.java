@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What arguments of commands about rings mean, and what to say when they mean nothing. */
+/** Parses and validates the arguments of the ring commands. */
 public final class RingArguments {
     private static final int LONGEST_NAME = 255;
 
@@ -95,7 +95,7 @@ public final class RingArguments {
                 return weight;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // The error is thrown below.
         }
         throw new UsageException("the weight of " + name + " must be a whole number from 0 to " + Ring.MAX_WEIGHT
                 + ", not '" + text + "'");

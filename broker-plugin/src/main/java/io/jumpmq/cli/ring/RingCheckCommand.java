@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring check}: whether a ring is sound. */
+/** {@code jumpmq ring check}: checks that a ring is consistent. */
 @Command(
         name = "check",
         description = {
@@ -56,7 +56,7 @@ final class RingCheckCommand implements Callable<Integer> {
             return ExitCodes.OK;
         }
         LiveRing ring = broker.ring(RingArguments.required(exchange));
-        // Its digest is compared while it is read.
+        // Reading the state also verifies its digest.
         RingState<String> state = ring.state();
         Map<String, Integer> bindings = ring.bindings();
         boolean isSound = bindings.equals(state.weights());

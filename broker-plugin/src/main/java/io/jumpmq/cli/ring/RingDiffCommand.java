@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring diff}: what differs between two rings. */
+/** {@code jumpmq ring diff}: shows the differences between two rings. */
 @Command(
         name = "diff",
         description = {

@@ -28,9 +28,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ring as a JSON document that people can read. {@code docs/ring-file.md} describes it.
+ * Reads and writes a ring as a readable JSON document, which {@code docs/ring-file.md} describes.
  *
- * <p>Reading checks everything: a ring that routes other than its writer meant is worse than none.
+ * <p>Reading validates everything, because a ring that routes differently from the original is worse than an error.
  */
 public final class RingFile {
     private static final int VERSION = 1;
@@ -59,7 +59,7 @@ public final class RingFile {
         }
     }
 
-    /** Replaces the file as a whole: after a crash there is the old ring or the new one. */
+    /** Replaces the file atomically: a crash leaves either the old ring or the new one. */
     static void write(Path file, RingState<String> state) {
         Path absolute = file.toAbsolutePath();
         Path folder = absolute.getParent();
@@ -89,7 +89,7 @@ public final class RingFile {
         return HexFormat.of().toHexDigits(RingSnapshot.digest(state, DestinationCodec.TEXT));
     }
 
-    /** The document of a ring. */
+    /** The ring as JSON text. */
     static String text(RingState<String> state) {
         StringBuilder text = new StringBuilder();
         text.append("{\n  \"version\": ").append(VERSION);
@@ -113,8 +113,8 @@ public final class RingFile {
     }
 
     /**
-     * A destination's name within this program: a queue's is its own, an exchange's stands behind a character that no name
-     * has, for there may be a queue of the same name.
+     * A destination's internal name. A queue keeps its name. An exchange's name is prefixed with a character that no
+     * real name contains, because a queue may have the same name.
      */
     static String name(String name, boolean isExchange) {
         return isExchange ? EXCHANGE_MARK + name : name;
@@ -124,20 +124,20 @@ public final class RingFile {
         return name.startsWith(EXCHANGE_MARK);
     }
 
-    /** The name that the destination itself has. */
+    /** The real name for an internal name. */
     static String plain(String name) {
         return isExchange(name) ? name.substring(EXCHANGE_MARK.length()) : name;
     }
 
-    /** A name for people. */
+    /** The display form of an internal name. */
     static String shown(String name) {
         return isExchange(name) ? "exchange " + plain(name) : name;
     }
 
     /**
-     * Reads a ring file's document.
+     * Parses a ring file's document.
      *
-     * @throws IllegalArgumentException when it is none
+     * @throws IllegalArgumentException if it is not a valid ring
      */
     static RingState<String> parse(@Nullable JsonNode document) {
         if (document == null || !document.isObject()) {

@@ -74,7 +74,7 @@ final class RingHistoryCommand implements Callable<Integer> {
         return ExitCodes.OK;
     }
 
-    /** The local time of an object's field {@code at}. */
+    /** Formats an event's {@code at} field as local time. */
     static String time(JsonNode event) {
         return TIME.format(Instant.ofEpochMilli(event.path("at").asLong()));
     }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring import}: makes a running broker's ring what a file says. */
+/** {@code jumpmq ring import}: replaces a running broker's ring with the one in a file. */
 @Command(
         name = "import",
         description = {

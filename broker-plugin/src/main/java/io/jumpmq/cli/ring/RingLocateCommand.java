@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring locate}: where keys go. */
+/** {@code jumpmq ring locate}: shows where keys are routed. */
 @Command(
         name = "locate",
         description = {
@@ -81,7 +81,10 @@ final class RingLocateCommand implements Callable<Integer> {
         return ExitCodes.OK;
     }
 
-    /** What prints where keys go; takes the exchange off the arguments if it is among them. */
+    /**
+     * Creates the printer for each key's location. It removes the exchange name from the arguments, if they include
+     * one.
+     */
     private Keys.Taker printer(List<String> keys) {
         if (file == null && exchange == null && buckets != null) {
             return printer(

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring preview}: what other weights would move. */
+/** {@code jumpmq ring preview}: shows which share of keys a change of weights would move. */
 @Command(
         name = "preview",
         description =

@@ -8,7 +8,7 @@ import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Replaces a live ring bucket by bucket, after a preview and a question. */
+/** Replaces a live ring bucket by bucket, after a preview and the user's confirmation. */
 final class RingReplacement {
     @Option(names = "--dry-run", description = "Show the effect without changing anything.")
     private boolean dryRun;

@@ -76,7 +76,7 @@ public final class RingReport {
         return text.toString();
     }
 
-    /** What the nodes have routed: the answer of the uniformity resource. */
+    /** Describes the messages that the nodes have routed, from the answer of the uniformity resource. */
     static String traffic(JsonNode uniformity, boolean byDestination) {
         StringBuilder text = new StringBuilder(byDestination ? observed(uniformity) : "");
         text.append(String.format(
@@ -179,7 +179,10 @@ public final class RingReport {
                 .toString();
     }
 
-    /** A plan for a file. A ring with RabbitMQ's algorithm may run there, so it also gets RabbitMQ's movement. */
+    /**
+     * Describes a plan for a ring file. A ring with RabbitMQ's algorithm may run on RabbitMQ, so its plan also shows
+     * the movement there.
+     */
     static String planOfFile(String title, RingPlan<String> plan, List<String> weights, Format format) {
         RingState<String> before = plan.change().before();
         if (before.algorithm() != HashAlgorithm.RABBITMQ || before.bucketCount() == 0) {
@@ -200,7 +203,7 @@ public final class RingReport {
                         + MovedTraffic.ofFile(plan.change()).warnings());
     }
 
-    /** A plan, and what the ring that it starts from is on each node. */
+    /** Describes a plan, and the current ring on each node. */
     static String preview(String title, RingPlan<String> plan, JsonNode nodes, RingHealth health, Format format) {
         MovedTraffic traffic = health.forecast(plan.change());
         if (format == Format.json) {
@@ -348,7 +351,7 @@ public final class RingReport {
     private static Set<String> ordered(Set<String> order, List<String> names) {
         Set<String> ordered = new LinkedHashSet<>(order);
         ordered.retainAll(new HashSet<>(names));
-        ordered.addAll(names); // Nobody, who is in no ring.
+        ordered.addAll(names); // Appends the entry for "no destination", which is in neither ring.
         return ordered;
     }
 
@@ -430,7 +433,7 @@ public final class RingReport {
         return width;
     }
 
-    /** A destination's whole name: names often differ in only one character. */
+    /** Pads a destination's name without shortening it, because names often differ in only one character. */
     public static String padded(String name, int width) {
         String shown = cell(name);
         return shown + " ".repeat(Math.max(0, width - shown.length()));
@@ -440,7 +443,7 @@ public final class RingReport {
         return printable(RingFile.shown(destination));
     }
 
-    /** A key. A long one loses its middle, because similar ones usually differ at an end. */
+    /** Formats a key. A long one loses its middle, because similar keys usually differ at one end. */
     public static String label(String text) {
         int[] all = cell(text).codePoints().toArray();
         int end = LONGEST_LABEL / 2;
@@ -457,7 +460,9 @@ public final class RingReport {
         return destination == null ? NO_DESTINATION : destination;
     }
 
-    /** Whether the nodes of a cluster have the same ring, and if not, where they part; nothing of one node. */
+    /**
+     * Says whether the nodes of a cluster have the same ring, and if not, where they differ. Empty for a single node.
+     */
     static String nodes(JsonNode nodes) {
         int count = nodes.path("nodes").size();
         if (count <= 1) {

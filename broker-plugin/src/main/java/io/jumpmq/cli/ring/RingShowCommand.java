@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring show}: who owns which share. */
+/** {@code jumpmq ring show}: shows each destination's share of the keys. */
 @Command(
         name = "show",
         description = {

@@ -46,7 +46,9 @@ final class RouterWait {
         }
     }
 
-    /** Waits for everything that the asked node has applied by now, and returns the exit code. */
+    /**
+     * Waits until the routers have every change that the queried node has applied so far, and returns the exit code.
+     */
     int await(LiveRing ring, Console console, Format format) {
         if (share == null) {
             return ExitCodes.OK;
@@ -74,7 +76,10 @@ final class RouterWait {
         return ExitCodes.OK;
     }
 
-    /** The index of the asked node; for a router that is ahead of it, the sum is higher. */
+    /**
+     * The queried node's catalog index. It is the lowest sum of a router's index and its lag, because a router may be
+     * ahead.
+     */
     private static long newestIndex(JsonNode routers) {
         long index = Long.MAX_VALUE;
         for (JsonNode router : routers) {

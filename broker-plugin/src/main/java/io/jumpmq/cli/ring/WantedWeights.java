@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which ring is to get which weights. */
+/** An exchange and the weights that the user wants for it. */
 record WantedWeights(String exchange, List<String> weights) {
     static WantedWeights of(@Nullable Path file, List<String> arguments, List<String> more) {
         List<String> weights = new ArrayList<>(arguments);

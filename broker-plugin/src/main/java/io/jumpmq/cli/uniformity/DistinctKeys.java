@@ -5,18 +5,18 @@ import io.jumpmq.cli.common.UsageException;
 import java.util.Arrays;
 
 /**
- * Which keys have been seen, by their 64-bit XXH3 hash: two different keys among 25 million are taken for one with a
- * probability of about two in 100,000. Takes up to 512 MB.
+ * The set of keys seen so far, stored as 64-bit XXH3 hashes. Among 25 million keys, the probability of any collision is
+ * about two in 100,000. It takes up to 512 MB.
  */
 final class DistinctKeys {
     static final int MAX = 25_000_000;
 
-    /** XXH3's seeded variant: the routing hash itself must not decide which keys count. */
+    /** The hash is seeded, so that collisions here are independent of the routing hash. */
     private static final long SEED = 0x6a756d706d71L;
 
     private static final com.dynatrace.hash4j.hashing.Hasher64 HASHER = Hashing.xxh3_64(SEED);
 
-    /** Open addressing; 0 is a free place, and a hash of 0 counts as 1. Its length is a power of two. */
+    /** An open-addressing table whose length is a power of two. 0 marks a free slot, and a hash of 0 is stored as 1. */
     private long[] places = new long[1 << 12];
 
     private int size;
@@ -26,9 +26,9 @@ final class DistinctKeys {
     }
 
     /**
-     * Whether the key is a new one.
+     * Adds a key, and returns whether it is new.
      *
-     * @throws UsageException when there are more than {@value #MAX}
+     * @throws UsageException if there are more than {@value #MAX} keys
      */
     boolean add(byte[] bytes, int offset, int length) {
         long hash = HASHER.hashBytesToLong(bytes, offset, length);

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Streams a file of keys, which is a plain list or a table. It holds back the first lines to tell which. */
+/** Streams a file of keys, which is a plain list or a table. It buffers the first lines to decide which. */
 final class KeyFile {
     private static final int SAMPLE_LINES = 1_000;
     private static final int SAMPLE_BYTES = 1 << 20;
 
-    /** Takes a key with its number of messages. The bytes are valid during the call only. */
+    /** Receives a key with its number of messages. The bytes are valid only during the call. */
     interface Taker {
         void take(byte[] bytes, int offset, int length, long count);
     }

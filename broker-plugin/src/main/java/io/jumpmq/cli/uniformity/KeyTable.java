@@ -16,7 +16,7 @@ final class KeyTable {
     private static final int MAX_ROW_BYTES = 1 << 20;
     private static final long MAX_MESSAGES = 1_000_000_000_000_000L;
 
-    /** Spreadsheets write 50.0 and 9.5E+04. In 1.000 and 1,000 the separator could mean two things, so they are refused. */
+    /** Spreadsheets write 50.0 and 9.5E+04. In 1.000 and 1,000 the separator is ambiguous, so they are refused. */
     private static final Pattern COUNT =
             Pattern.compile("\\d{1,15}([.,]00?)?|\\d([.,]\\d{1,15})?[eE]\\+?(0?\\d|1[0-4])");
 

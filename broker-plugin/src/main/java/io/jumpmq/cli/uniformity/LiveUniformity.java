@@ -32,8 +32,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The experiment with a broker, any that speaks AMQP 0-9-1: load an x-consistent-hash exchange with different keys, count
- * what each queue has got, test that against the weights, tidy up.
+ * Tests uniformity on any running AMQP 0-9-1 broker. It publishes distinct keys to an x-consistent-hash exchange,
+ * counts each queue's messages, tests the counts against the weights, and cleans up.
  */
 final class LiveUniformity {
     private static final int CONFIRM_EVERY = 10_000;
@@ -104,7 +104,7 @@ final class LiveUniformity {
         return exchange != null;
     }
 
-    /** Carries out what is wanted; null: there is nothing to tell. */
+    /** Runs the requested steps. Returns null if they included no analysis. */
     @Nullable Uniformity run(Console console, double alpha) {
         if (load == null && !analyze && !reset) {
             throw new UsageException("--exchange requires --keys FILE, --load N, --analyze or --reset");
@@ -180,7 +180,7 @@ final class LiveUniformity {
                 + Shell.quote(String.join(",", queues)) + " --reset";
     }
 
-    /** Different keys, so that no key counts twice. */
+    /** Publishes distinct keys, so that no key counts twice. */
     private void publish(Console console, Channel channel, long count) throws IOException, TimeoutException {
         Random random = new Random(seed);
         Set<Long> seen = new HashSet<>();

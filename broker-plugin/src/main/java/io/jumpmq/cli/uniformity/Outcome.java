@@ -55,7 +55,7 @@ record Outcome(
         return checks().stream().allMatch(Check::passed);
     }
 
-    /** Describes an uneven load, unless a limit judges the messages. */
+    /** Warns of an uneven load, unless {@code --max-load} already checks the message counts. */
     Optional<String> loadWarning() {
         boolean isJudged = test == null && maxLoad != null;
         return load == null || isJudged
@@ -70,7 +70,7 @@ record Outcome(
                 : load.document(index -> destinations.get(index).name());
     }
 
-    /** At least one. */
+    /** The checks; there is always at least one. */
     List<Check> checks() {
         List<Check> checks = new ArrayList<>();
         if (test != null) {

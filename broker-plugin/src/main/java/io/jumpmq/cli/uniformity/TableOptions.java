@@ -10,7 +10,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Decides whether a key file is a table, and which columns to read: by the options, and else by its first lines. */
+/**
+ * Decides whether a key file is a table, and which columns to read. The options decide first, and otherwise the file's
+ * first lines.
+ */
 final class TableOptions {
     private static final Pattern QUOTED = Pattern.compile("\".*\"", Pattern.DOTALL);
     private static final Pattern COUNTED = Pattern.compile(" *+\\d++ .*", Pattern.DOTALL);
@@ -45,7 +48,7 @@ final class TableOptions {
     private boolean plain;
 
     /**
-     * Null for a plain list.
+     * The table's layout; null for a plain list.
      *
      * @param judgesLoad whether the result would be wrong if counts were mistaken for a part of their keys
      */

@@ -25,7 +25,10 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
             Pattern.compile("(?i)(.*[ _])?count( ?\\(.*\\))?|cnt|n|messages|msgs|frequency|occurrences");
     private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?\\d[\\d.,' ]*([eE]\\+?\\d+)?\\s*");
 
-    /** By the delimiter that divides most lines alike, or else as one column. */
+    /**
+     * Splits the lines by the delimiter that gives most of them the same number of cells, or else treats them as one
+     * column.
+     */
     static TableShape of(List<String> lines) {
         long filled = lines.stream().filter(line -> !line.isBlank()).count();
         return Stream.of(Delimiter.values())
@@ -70,7 +73,9 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
         return rows.get(0).stream().map(cell -> KeyTable.shown(cell).strip()).toList();
     }
 
-    /** Whether the first row has no number, and has a usual title or a text above numbers. */
+    /**
+     * Whether the first row is a header: it has no number, and it has a common title or a text above a numeric column.
+     */
     boolean hasHeader() {
         List<String> titles = titles();
         IntPredicate isAboveNumbers = column -> !titles.get(column).isEmpty() && numericShare(column) == 1;
@@ -88,7 +93,7 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
         return width() == 1 ? List.of() : titled(COUNT_TITLE);
     }
 
-    /** Without the empty ones that spreadsheets add. */
+    /** The columns that have content. Spreadsheets often add empty ones. */
     List<Integer> usedColumns() {
         return columns(column -> width() == 1
                         || rows.stream().anyMatch(row -> !row.get(column).isBlank()))
@@ -107,7 +112,7 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
                                 == rows.size()));
     }
 
-    /** Of the rows below the first. */
+    /** The share of a column's cells below the first row that are numbers. */
     private double numericShare(int column) {
         return rows.stream()
                 .skip(1)

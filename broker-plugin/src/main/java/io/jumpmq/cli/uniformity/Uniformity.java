@@ -8,17 +8,18 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
- * Do keys spread over destinations as their shares say? Pearson's chi-squared test over distinct keys: the same key
- * always goes to the same place, so a repeated one tells nothing new.
+ * Tests whether keys spread over destinations according to their weights. It is Pearson's chi-squared test over
+ * distinct keys, because a repeated key always goes to the same destination and adds no information.
  *
  * @param destinations at least two
- * @param keys distinct keys, or messages, in all
- * @param repeated keys that came again, and were not counted
+ * @param keys the total number of distinct keys, or of messages
+ * @param repeated the number of repeated keys, which were not counted
  * @param statistic Σ (observed − expected)² / expected
  * @param pValue the probability of so large a statistic if the shares are true
- * @param cramersV effect size: √(statistic / (keys · (destinations − 1))), 0 even, 1 all keys in one place
+ * @param cramersV the effect size √(statistic / (keys · (destinations − 1))): 0 if even, 1 if all keys have one
+ *     destination
  * @param maxToMean the largest ratio of observed to expected
- * @param alpha the level below which a p-value is a no
+ * @param alpha the significance level; a lower p-value fails the test
  */
 public record Uniformity(
         Unit unit,
@@ -43,9 +44,9 @@ public record Uniformity(
         }
     }
 
-    /** Where keys went, and how many of them should have. */
+    /** A destination's observed and expected number of keys. */
     record Destination(String name, long observed, double expected) {
-        /** Divides the sum of the counts by the weights. */
+        /** Derives the expected counts by dividing the total in proportion to the weights. */
         static List<Destination> of(List<String> names, long[] counts, int[] weights) {
             long total = Arrays.stream(counts).sum();
             long buckets = Arrays.stream(weights).asLongStream().sum();
@@ -54,7 +55,7 @@ public record Uniformity(
                     .toList();
         }
 
-        /** What it got, as a multiple of its share. */
+        /** The observed count as a multiple of the expected one. */
         double load() {
             return observed / expected;
         }
@@ -63,7 +64,7 @@ public record Uniformity(
     /**
      * Tests counts against weights.
      *
-     * @throws UsageException when there are too few destinations or keys for an answer
+     * @throws UsageException if there are too few destinations or keys for the test
      */
     public static Uniformity of(List<String> names, long[] counts, int[] weights, long repeated, double alpha) {
         return of(Unit.KEYS, names, counts, weights, repeated, alpha);

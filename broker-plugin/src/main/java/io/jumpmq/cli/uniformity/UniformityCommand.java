@@ -33,7 +33,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code jumpmq uniformity}: would these keys spread evenly? */
+/** {@code jumpmq uniformity}: tests whether a set of keys spreads evenly. */
 @Command(
         name = "uniformity",
         description = {
@@ -183,7 +183,7 @@ public final class UniformityCommand implements Callable<Integer> {
         return result.passed() ? ExitCodes.OK : ExitCodes.NO;
     }
 
-    /** Who owns which buckets: {@code owners[bucket]} is an index into names and weights. */
+    /** The owner of each bucket: {@code owners[bucket]} is an index into the names and weights. */
     @SuppressWarnings("ArrayRecordComponent") // Private, and never compared.
     private record Target(HashAlgorithm algorithm, List<String> names, int[] weights, int[] owners) {
         int ownerOf(long hash) {
@@ -371,7 +371,7 @@ public final class UniformityCommand implements Callable<Integer> {
         }
     }
 
-    /** How far a long input has come, on the terminal if there is one. */
+    /** Shows the progress through a long input, if there is a terminal. */
     private final class Progress {
         private long reported = System.nanoTime();
         private boolean shown;

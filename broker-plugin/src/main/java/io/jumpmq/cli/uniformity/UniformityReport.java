@@ -143,7 +143,10 @@ final class UniformityReport {
         xml.writeEndElement();
     }
 
-    /** A bar for each destination, a mark where it should end; readable on light and on dark. */
+    /**
+     * A chart with a bar for each destination and a mark at its expected value. It is readable on light and dark
+     * backgrounds.
+     */
     static String svg(Outcome result) {
         int rowHeight = 22;
         int left = Math.max(

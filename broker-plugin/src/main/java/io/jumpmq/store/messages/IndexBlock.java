@@ -6,8 +6,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index entries of 1,024 consecutive positions. Only positions that were put have a slot in the arrays, in ascending order; a
- * bitmap says which. A removed message leaves its slot empty until the block is {@linkplain #pack packed}.
+ * The index entries for 1,024 consecutive positions of a queue. Only positions that were added have a slot in the
+ * arrays, in ascending order, and a bitmap says which they are. A removed message leaves its slot empty until the block
+ * is {@linkplain #pack packed}.
  */
 final class IndexBlock {
     static final int POSITIONS = 1024;
@@ -18,30 +19,33 @@ final class IndexBlock {
     /** A block with no more slots than this is not worth packing. */
     private static final int MIN_SLOTS = 16;
 
-    /** A block is worth packing when more than one slot in so many is unused. */
+    /** A block is worth packing when more than one in this many slots is unused. */
     private static final int TOLERATED_WASTE = 8;
 
     private static final int MARK_BITS = 3;
     private static final int TRANSIENT = 4;
 
-    /** The message's priority is the one in its header, not one that its mark implies. */
+    /** A flag: the message's priority was read from its header, and not inferred from its mark. */
     private static final int EXACT = Integer.MIN_VALUE;
 
     private static final int FLAGS = EXACT | (Records.ALIGNMENT - 1);
     private static final int BUCKETED = Integer.MIN_VALUE;
 
-    /** Its first position. */
+    /** The block's first position. */
     final long base;
 
     private final long[] hasSlot = new long[POSITIONS / Long.SIZE];
 
-    /** Segment and offset, {@link QueueIndex#NOWHERE} in an empty slot. */
+    /** The segment and offset of each record; {@link QueueIndex#NOWHERE} in an empty slot. */
     private long[] places;
 
-    /** Sizes of the records. These are aligned, which leaves bits for the {@linkplain DeliveryState#mark mark} and two flags. */
+    /**
+     * The record sizes. Records are aligned, which leaves bits for the {@linkplain DeliveryState#mark mark} and two
+     * flags.
+     */
     private int[] sizes;
 
-    /** Sizes of the bodies, and {@link #BUCKETED}. */
+    /** The body sizes, with the flag {@link #BUCKETED}. */
     private int[] bodies;
 
     /** Null while all priorities are 0. */
@@ -53,13 +57,13 @@ final class IndexBlock {
     private int slots;
     private int live;
 
-    /** No position from this one on has a slot. Relative to the base. */
+    /** One past the highest position that has a slot, relative to the base. */
     private int end;
 
-    /** When its index will pack it, by that index's count of changes; 0: not planned. */
+    /** The index's change count at which this block will be packed; 0 if no packing is planned. */
     long packAt;
 
-    /** Receives a message of a block, and returns whether to go on. */
+    /** Receives a message of a block, and returns whether to continue. */
     @FunctionalInterface
     interface SlotVisitor {
         boolean visit(IndexBlock block, int slot, long position);
@@ -77,7 +81,7 @@ final class IndexBlock {
         return position & -POSITIONS;
     }
 
-    /** The slots that are or were in use. */
+    /** The number of slots, including emptied ones. */
     int slots() {
         return slots;
     }
@@ -105,7 +109,7 @@ final class IndexBlock {
     }
 
     private int slotsBefore(int at) {
-        if (slots == end) { // There is no gap.
+        if (slots == end) { // Every position has a slot.
             return Math.min(at, end);
         }
         int word = at / Long.SIZE;
@@ -147,7 +151,7 @@ final class IndexBlock {
         return capacity() > MIN_SLOTS && capacity() - live > capacity() / TOLERATED_WASTE;
     }
 
-    /** Frees the unused slots. The others get new numbers. */
+    /** Frees the unused slots, and renumbers the others. */
     void pack() {
         int from = 0;
         int to = 0;
@@ -206,7 +210,7 @@ final class IndexBlock {
         return true;
     }
 
-    /** Whether {@link #countRuns} can describe its messages, as far as the block knows them. */
+    /** Whether {@link #countRuns} applies: the block has only persistent messages without a priority or a bucket. */
     boolean isPlain() {
         return priorities == null && buckets == null && (anyFlags() & TRANSIENT) == 0 && !hasMark(DeliveryState.STATE);
     }
@@ -229,7 +233,10 @@ final class IndexBlock {
         return false;
     }
 
-    /** Makes no call per message: a failover waits for this code, and is usually the first to run it. */
+    /**
+     * Counts runs of consecutive messages without a call per message. A failover waits for this code, usually before
+     * the JIT has compiled it.
+     */
     void countRuns(Census census) {
         int slot = 0;
         int count = 0;
@@ -248,7 +255,7 @@ final class IndexBlock {
 
     // The fields of a slot.
 
-    /** Sets where a message's record is. Its other fields stay. */
+    /** Sets the location and sizes of a message's record, and keeps the slot's other fields. */
     void locate(int slot, long place, int size, int bodyBytes) {
         places[slot] = place;
         sizes[slot] = size | (sizes[slot] & FLAGS);

@@ -17,13 +17,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Verbs that documents name are there, and compatibility.md lists exactly those that mean nothing here. */
+/**
+ * Every verb that the documents name exists, and compatibility.md lists exactly the verbs that do not apply to JumpMQ.
+ */
 class DocumentedVerbsTest {
     private static final Path ROOT = Path.of("..");
     private static final String LIST = "Verbs of `rabbitmqctl` that mean nothing here";
     private static final Pattern USED = Pattern.compile("jumpmq ctl (?:--[a-z]+ \\S+ )*([a-z_]{3,})");
 
-    /** By what it answers, of a broker that is not there. */
+    /** Whether the verb reports that it does not apply to JumpMQ. No broker is running. */
     private static boolean isMeaningless(String verb) {
         StringWriter err = new StringWriter();
         Console console = new Console(
@@ -38,7 +40,7 @@ class DocumentedVerbsTest {
     }
 
     @Test
-    void compatibilityListsThoseWithoutMeaning() throws IOException {
+    void theCompatibilityPageListsTheVerbsThatDoNotApply() throws IOException {
         String line = Files.readAllLines(ROOT.resolve("docs/compatibility.md")).stream()
                 .filter(candidate -> candidate.contains(LIST))
                 .findFirst()
@@ -55,7 +57,7 @@ class DocumentedVerbsTest {
     }
 
     @Test
-    void verbsInExamplesAreThere() throws IOException {
+    void verbsInExamplesExist() throws IOException {
         try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
             Stream<Path> guides = files.filter(page -> page.toString().endsWith(".md"));
             for (Path file :

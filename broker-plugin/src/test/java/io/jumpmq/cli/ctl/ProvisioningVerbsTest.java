@@ -84,7 +84,7 @@ class ProvisioningVerbsTest {
     }
 
     @Test
-    void aHashIsSaltedAndAdmitsItsPassword() {
+    void aGeneratedHashIsSaltedAndAcceptsItsPassword() {
         String hash = CommandLineRun.withInput("sécret\n".getBytes(UTF_8), "ctl", "-q", "hash_password")
                 .out()
                 .strip();

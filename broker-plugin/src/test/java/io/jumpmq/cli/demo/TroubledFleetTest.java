@@ -37,8 +37,8 @@ class TroubledFleetTest {
         assertThat(fleet.process(1, FAILING_KEY, 0)).isTrue();
         fleet.process(1, 100, 1);
         fleet.process(1, 100, 2);
-        fleet.process(2, 101, 3); // It has another consumer.
-        fleet.process(1, 102, 4); // It came after the failures.
+        fleet.process(2, 101, 3); // This key has another consumer.
+        fleet.process(1, 102, 4); // This message was published after the failures.
 
         assertThat(fleet.read()).isEqualTo(new Reading(5, 0, 0, 2, 1));
     }

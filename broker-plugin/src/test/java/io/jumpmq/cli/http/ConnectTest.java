@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** A private authority, named by an option, a variable or the file in the home directory. */
+/** A private CA, named by an option, a variable or the file in the home directory. */
 @Tag("slow")
 class ConnectTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -77,7 +77,7 @@ class ConnectTest {
     }
 
     @Test
-    void theOptionComesBeforeTheVariable() {
+    void theOptionOverridesTheVariable() {
         assertThat(whoami(
                         Map.of("JUMPMQ_CACERT", stranger.certificate().toString()),
                         "--uri",
@@ -125,7 +125,7 @@ class ConnectTest {
     }
 
     @Test
-    void aFileWithoutCertificatesIsTold() throws Exception {
+    void aFileWithoutCertificatesIsReported() throws Exception {
         assertThatThrownBy(() -> whoami(Map.of(), "--uri", uri(broker), "--cacert", "none.crt"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("--cacert none.crt cannot be read");
@@ -138,7 +138,7 @@ class ConnectTest {
     }
 
     @Test
-    void httpWhereThereIsTlsSaysSo() {
+    void plainHttpToATlsPortSuggestsHttps() {
         String plain = uri(broker).replace("https", "http");
         assertThatThrownBy(() -> whoami(Map.of(), "--uri", plain))
                 .isInstanceOf(ManagementException.class)

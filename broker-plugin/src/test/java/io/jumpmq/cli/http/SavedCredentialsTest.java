@@ -69,7 +69,7 @@ class SavedCredentialsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aPasswordFileAndTheRcFileLogIn(Saved saved) throws IOException {
+    void aPasswordFileAndTheRcFileSupplyCredentials(Saved saved) throws IOException {
         Path password = saved.write(home.resolve("password"), "secrét\n");
         assertThat(whoami("--username", "anna", "--password-file", password.toString()))
                 .isEqualTo("anna");
@@ -100,14 +100,14 @@ class SavedCredentialsTest {
     }
 
     @Test
-    void aRefusedLoginPointsToWhatCannotBeSeen() throws IOException {
+    void aRefusedLoginPointsOutInvisibleCharacters() throws IOException {
         Path password = Saved.PLAIN.write(home.resolve("password"), "secrét \n");
         assertThatThrownBy(() -> whoami("--username", "\u00A0anna", "--password-file", password.toString()))
                 .hasMessageContainingAll("'<U+00A0>anna'", "the password begins or ends with white space");
     }
 
     @Test
-    void aStrayByteMattersOnlyOutsideComments() throws IOException {
+    void invalidUtf8MattersOnlyOutsideComments() throws IOException {
         writeRc("# für = anna\nusername = guest\n".getBytes(ISO_8859_1));
         assertThat(whoami()).isEqualTo("guest");
         writeRc("username = anna\npassword = secrét\n".getBytes(ISO_8859_1));

@@ -38,7 +38,7 @@ class RabbitMqRingTest {
     }
 
     @Test
-    void theAddressOfRabbitMqLeadsToTheFileOption() throws Exception {
+    void theErrorForARabbitMqServerSuggestsTheFileOption() throws Exception {
         HttpServer rabbit = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         rabbit.createContext("/api/overview", request -> {
             request.sendResponseHeaders(200, 0);

@@ -83,7 +83,7 @@ class RingCommandsTest {
     }
 
     @Test
-    void setThenShowTellsSharesEpochAndDigest() {
+    void showAfterSetPrintsSharesEpochAndDigest() {
         assertThat(CommandLineRun.of("ring", "show", "--file", ring).out())
                 .contains("6 buckets, jump, epoch 4, digest ")
                 .containsPattern("q3 +2 +33\\.3%");
@@ -136,7 +136,7 @@ class RingCommandsTest {
     }
 
     @Test
-    void namesMayHoldAnythingButControlOfTheTerminal() throws IOException {
+    void namesMayHoldAnyCharacterButCannotControlTheTerminal() throws IOException {
         String name = "a=b \"c\" \u001b[31m<é>";
         assertThat(CommandLineRun.of("ring", "set", "--file", ring, name + "=7").code())
                 .isZero();
@@ -214,7 +214,7 @@ class RingCommandsTest {
 
     @ParameterizedTest
     @MethodSource("badUse")
-    void badUseIsOneClearLineAndExitCodeTwo(List<String> messageAndArguments) throws IOException {
+    void aUsageErrorPrintsOneLineAndExitsWithTwo(List<String> messageAndArguments) throws IOException {
         Files.write(folder.resolve("EMPTY"), new byte[0]);
         Files.write(folder.resolve("BINARY"), new byte[] {(byte) 0xca, (byte) 0xfe, 0, 1, 2, '\n'});
         String[] arguments = messageAndArguments.stream()
@@ -237,7 +237,7 @@ class RingCommandsTest {
     }
 
     @Test
-    void helpIsThereForEveryCommand() {
+    void everyCommandHasHelp() {
         for (String command : List.of("locate", "show", "preview", "set", "diff", "check")) {
             CommandLineRun run = CommandLineRun.of("ring", command, "--help");
             assertThat(run.out()).contains("Usage: jumpmq ring " + command);

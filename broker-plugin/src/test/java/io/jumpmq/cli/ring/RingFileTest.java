@@ -22,7 +22,7 @@ class RingFileTest {
     Path folder = Path.of("");
 
     @Test
-    void whatWasWrittenIsRead() throws IOException {
+    void aWrittenRingIsReadBack() throws IOException {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP_BACK);
         Path file = folder.resolve("r.json");
         RingFile.write(file, ring.state());
@@ -60,7 +60,7 @@ class RingFileTest {
 
     @ParameterizedTest
     @MethodSource("damaged")
-    void damageIsNamed(List<String> originalDamageMessage) throws IOException {
+    void anInvalidFileGetsASpecificError(List<String> originalDamageMessage) throws IOException {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
         ring.bind("q1", 2);
         ring.bind("q2", 3);

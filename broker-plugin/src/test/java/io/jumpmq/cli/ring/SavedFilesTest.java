@@ -42,7 +42,7 @@ class SavedFilesTest {
     }
 
     @Test
-    void linesThatLookLikeSlipsAreNoted() {
+    void linesThatLookLikeMistakesGetANote() {
         byte[] keys = ("a\nb \nsüd\n\n\n" + "k\n".repeat(50)).getBytes(ISO_8859_1);
         assertThat(CommandLineRun.withInput(keys, "uniformity", "--keys", "-", "--weights", "1,1")
                         .err())

@@ -40,7 +40,7 @@ class KeyTablesTest {
             id,Kunde,Anzahl~1,a b,90~2,süd,10                       ! --column kunde --count-column Anzahl
             key,count,note~a b,90,"x~""y"", z"~süd,10,~idle,0,      ! ``
             """)
-    void aTableMeansTheSameAsItsMessages(String table, String options) {
+    void aTableOfCountsGivesTheSameResultAsAListOfItsMessages(String table, String options) {
         CommandLineRun run = byMessage(table, options);
 
         assertThat(run.out())
@@ -81,7 +81,7 @@ class KeyTablesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"eu,1~eu,2~eu,2", "key,1~key,2~key,3", "Doe, Jo~Roe, Al", "key~a~b", "a~\"b,c\"~d"})
-    void aListThatMayBeATableIsReadAsBeforeWithANote(String list) {
+    void aListThatMayBeATableIsReadAsAListWithANote(String list) {
         assertThat(byMessage(list, "").out())
                 .isNotEmpty()
                 .isEqualTo(byMessage(list, "--plain").out());
@@ -90,7 +90,7 @@ class KeyTablesTest {
     }
 
     @Test
-    void keysWithSpacesAreNoTable() {
+    void keysWithSpacesAreNotMistakenForATable() {
         assertThat(byMessage("order 1~order 2~order 3", "").err()).doesNotContain("--plain");
     }
 

@@ -55,7 +55,7 @@ class UniformityCommandTest {
     }
 
     @Test
-    void unevenKeysAreNot() {
+    void unevenKeysAreNotUniform() {
         CommandLineRun run = CommandLineRun.withInput(unevenKeys(), "uniformity", "--keys", "-", "--buckets", "2");
         assertThat(run.code()).isEqualTo(1);
         assertThat(run.out()).contains("not uniform (p < 0.001)");
@@ -63,7 +63,7 @@ class UniformityCommandTest {
 
     /** By hand: 30 keys, 20 and 10 where 15 and 15 were expected: 25/15 + 25/15 = 10/3; p = erfc(√(10/6)) = 0.0679. */
     @Test
-    void theNumbersAreRight() {
+    void theStatisticsMatchAHandCalculation() {
         Uniformity result = Uniformity.of(List.of("a", "b"), new long[] {20, 10}, new int[] {3, 3}, 0, 0.05);
         assertThat(result.statistic()).isCloseTo(10 / 3.0, within(1e-12));
         assertThat(result.pValue()).isCloseTo(0.0679, within(5e-5));
@@ -84,7 +84,7 @@ class UniformityCommandTest {
     }
 
     @Test
-    void theReportsForMachinesAndEyesAreWritten() throws Exception {
+    void theReportFilesAreWritten() throws Exception {
         Path junit = folder.resolve("u.xml");
         Path svg = folder.resolve("u.svg");
         CommandLineRun.withInput(
@@ -113,7 +113,7 @@ class UniformityCommandTest {
     }
 
     @Test
-    void aRingFileSaysWhoOwnsWhat() throws IOException {
+    void aRingFileSuppliesTheBucketOwners() throws IOException {
         String ring = folder.resolve("r.json").toString();
         CommandLineRun.of("ring", "set", "--file", ring, "q1=10", "q2=20");
         CommandLineRun run =
@@ -168,7 +168,7 @@ class UniformityCommandTest {
 
     @ParameterizedTest
     @MethodSource("badUse")
-    void badUseIsOneClearLineAndExitCodeTwo(List<String> messageAndArguments) throws IOException {
+    void aUsageErrorPrintsOneLineAndExitsWithTwo(List<String> messageAndArguments) throws IOException {
         Files.write(folder.resolve("EMPTY"), new byte[0]);
         Files.write(folder.resolve("BINARY"), new byte[] {1, 0, 2, '\n', 3});
         Files.write(folder.resolve("GOOD"), keys(100));
