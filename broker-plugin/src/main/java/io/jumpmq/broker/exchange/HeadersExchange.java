@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** To all destinations whose binding arguments fit the message's headers. */
+/** Routes to all destinations whose binding arguments match the message's headers. */
 public final class HeadersExchange implements ExchangeType {
     private static final String MATCH = "x-match";
 

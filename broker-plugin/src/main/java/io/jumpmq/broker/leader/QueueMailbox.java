@@ -9,7 +9,10 @@ import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** Brings work to a local queue's loop. Work waits, in order, while the queue is held, and is turned away once it has resigned. */
+/**
+ * Brings work to a local queue's loop. Work waits in order while the queue is on hold, and is refused once the leader
+ * has resigned.
+ */
 final class QueueMailbox {
     /** What the queue waits for. */
     enum Hold {
@@ -44,7 +47,7 @@ final class QueueMailbox {
         from.send(loop, run, work);
     }
 
-    /** Sends work from a loop, and what a closed mailbox runs in its place. */
+    /** Sends work from a loop. If the mailbox is closed, it runs {@code ifClosed} instead. */
     void send(Loop from, Runnable work, Runnable ifClosed) {
         from.send(loop, sent -> run(sent, ifClosed, 0), work);
     }
@@ -54,13 +57,13 @@ final class QueueMailbox {
         loop.submit(run, work);
     }
 
-    /** Opens it without a turn of the queue's loop, before other threads can reach it. */
+    /** Opens the mailbox without a turn of the queue's loop. Call it before other threads can reach the mailbox. */
     void openUnused() {
         holds.remove(Hold.START);
         isOpen = holds.isEmpty();
     }
 
-    // On the queue's loop.
+    // The methods from here on run on the queue's loop.
 
     /** Whether work may run at once. Per-message callers check this, and then call {@link #worked}, to avoid an allocation. */
     boolean isOpen() {
@@ -116,7 +119,7 @@ final class QueueMailbox {
         }
     }
 
-    /** Turns away the waiting work, and all later work. */
+    /** Refuses the waiting work, and all later work. */
     void close() {
         isOpen = false;
         isClosed = true;

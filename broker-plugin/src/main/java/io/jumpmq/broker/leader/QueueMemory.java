@@ -4,7 +4,10 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 
-/** One queue's account with the node's {@link MemoryBudget}, which pages the queue out. On the queue's loop. */
+/**
+ * Reports one queue's memory to the node's {@link MemoryBudget}, and pages the queue out when memory is short. It runs
+ * on the queue's loop.
+ */
 final class QueueMemory {
     private static final long STEP_BYTES = 64 << 10;
 
@@ -22,7 +25,7 @@ final class QueueMemory {
 
     private long idBytes;
 
-    /** @param onRelease has the queue tick; called on any thread when a refused reservation may succeed */
+    /** @param onRelease schedules a tick of the queue; called on any thread when a refused reservation may succeed */
     QueueMemory(MemoryBudget budget, Runnable onRelease) {
         this.budget = budget;
         this.onRelease = onRelease;
@@ -55,8 +58,8 @@ final class QueueMemory {
 
     /** Called after each piece of the queue's work. */
     void update(MessageQueue queue) {
-        boolean isAlarmed =
-                queue.takeMayPageOut() && budget.isSpent(); // The alarm has paged out only what was ready then.
+        boolean isAlarmed = queue.takeMayPageOut()
+                && budget.isSpent(); // The start of the alarm paged out only the messages that were ready then.
         long keep = isAlarmed ? 0 : budget.keepBytes();
         if (isAlarmed || queue.statistics().heldFootprint() > keep) {
             queue.pageOut(keep);
@@ -86,7 +89,7 @@ final class QueueMemory {
         return true;
     }
 
-    /** Messages that are in memory wait for the same condition as those that must be loaded. */
+    /** Deliveries of messages in memory are throttled by the same condition as loads. */
     private void throttle(DeliveryMemory deliveries) {
         boolean wasThrottled = deliveries.isThrottled();
         deliveries.setThrottled(!budget.reserve(0, deliveries.footprint(), onRelease));

@@ -18,7 +18,10 @@ import java.util.Set;
  * is slow to answer may have consumers that still work on their deliveries. On the queue's loop.
  */
 final class ResumptionRoll {
-    /** A node may fail during the wait, so the roll is checked after this time, and at doubling intervals. */
+    /**
+     * A node may fail during the wait, so the missing origins are checked after this time, and then at doubling
+     * intervals.
+     */
     private static final long FIRST_CHECK_MILLIS = 20;
 
     private static final long MAX_CHECK_MILLIS = 320;
@@ -44,7 +47,7 @@ final class ResumptionRoll {
         }
     }
 
-    /** An origin's resumption no longer counts. */
+    /** Forgets an origin's resumption, so that it must resume again. */
     void remove(Origin origin) {
         List<Origin> ofNode = resumed.get(origin.node());
         if (ofNode != null) {

@@ -122,7 +122,11 @@ final class Resumptions {
             } else {
                 mailbox.run(() -> {
                     apply(List.of(resumption));
-                    loop.send(loop, roll::resumed, origin); // An action that waits for the roll may resign.
+                    loop.send(
+                            loop,
+                            roll::resumed,
+                            origin); // This runs in a later call, because an action that waits for all resumptions may
+                                     // resign.
                 });
             }
         });
@@ -143,7 +147,7 @@ final class Resumptions {
         pending.clear();
     }
 
-    /** Applies those that are ready. The answers precede all deliveries. */
+    /** Applies the resumptions that are ready. Their answers precede all deliveries. */
     private void apply(List<PendingResumption> candidates) {
         List<PendingResumption> group =
                 candidates.stream().filter(PendingResumption::isReady).toList();

@@ -18,8 +18,9 @@ import io.jumpmq.broker.runtime.RingWaitTimeouts.Obstacle;
 import java.util.Set;
 
 /**
- * Ends the {@linkplain RingWait drains} of a queue for its leader, when they finish or stall. It polls, so that settlements
- * cost nothing, and only while a drain can make progress. On the queue's loop.
+ * Ends the {@linkplain RingWait ring waits} for a queue that lost keys, when its older messages are settled or it
+ * stalls. It polls, so that settlements cost nothing, and only while a wait can make progress. It runs on the loop of
+ * the queue's leader.
  */
 final class RingWaitWatch {
     private static final long MAX_POLL_MILLIS = 100;
@@ -38,17 +39,18 @@ final class RingWaitWatch {
     private final RingWaitTimeouts timeouts;
     private volatile Remainder remainder;
 
-    // Times of the clock of the timeouts.
+    // These times are on the clock that the wait timeouts use.
     private long restartedAt;
     private long progressAt;
 
-    /** What a lack of progress would mean. */
+    /** The cause to report if the wait makes no progress. */
     private Obstacle obstacle = Obstacle.STALLED;
 
     private Timer timer = Timer.NONE;
     private boolean isPolling;
 
-    // The last epoch that it has found drained, and the last for which that is safe. safeEpoch <= drainedEpoch.
+    // The last epoch whose older messages are all settled, and the last for which the log has that safely. safeEpoch <=
+    // drainedEpoch.
     private long drainedEpoch;
     private long safeEpoch;
 
@@ -65,12 +67,12 @@ final class RingWaitWatch {
         this.remainder = core.remainder();
     }
 
-    /** Any thread; a moment old while the queue has drains. */
+    /** The messages that are still awaited. Any thread may call it, and the result may be slightly stale. */
     Remainder remainder() {
         return remainder;
     }
 
-    /** The drains or barriers have changed. Polls at once, and then less and less often. */
+    /** The waits or barriers have changed. Polls at once, and then less and less often. */
     void restart() {
         restartedAt = timeouts.clock();
         poll();
@@ -95,7 +97,7 @@ final class RingWaitWatch {
         }
     }
 
-    /** Returns whether a drain can make progress before the next restart. */
+    /** Returns whether a wait can make progress before the next call of {@link #restart}. */
     private boolean watchRingWaits() {
         long oldestRemoved = core.takeOldestRemoved();
         long known = Math.min(queue.epoch(), barriers.lastEpoch());
@@ -141,7 +143,7 @@ final class RingWaitWatch {
         return epoch < barriers.lastEpoch() && queue.isElastic() ? passParkedKeys(epoch) : epoch;
     }
 
-    /** A paused or delayed key keeps a drain from ending only if that drain's change moves the key. */
+    /** A paused or delayed key keeps a wait from ending only if that wait's change moves the key. */
     private long passParkedKeys(long settled) {
         long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
         for (RingWait ringWait : vhost.ringWaits().ofQueue(queue.id())) {
@@ -169,7 +171,9 @@ final class RingWaitWatch {
                                 RingKey.of(ring, queue, Set.of(queue), key).staysOrReturns(change)));
     }
 
-    /** Until then, a restart or a failover could bring back a message or lose the barrier. */
+    /**
+     * Waits until the log is safe. Until then, a restart or a failover could bring back a message or lose the barrier.
+     */
     private void awaitSafety(long epoch) {
         if (epoch > drainedEpoch) {
             drainedEpoch = epoch;

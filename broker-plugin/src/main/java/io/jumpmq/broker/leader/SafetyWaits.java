@@ -18,7 +18,9 @@ final class SafetyWaits {
         this.log = log;
     }
 
-    /** Runs {@code ifSafe} once all that was done to the log is safe, or else {@code ifAbandoned}. */
+    /**
+     * Runs {@code ifSafe} once all writes to the log so far are safe, or {@code ifAbandoned} if the leader ends first.
+     */
     void add(Runnable ifSafe, Runnable ifAbandoned) {
         long number = ++lastNumber;
         waiting.put(number, ifAbandoned);

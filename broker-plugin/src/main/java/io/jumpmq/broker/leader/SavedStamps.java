@@ -57,7 +57,7 @@ final class SavedStamps {
         this.core = core;
     }
 
-    /** What an earlier leader, or this one, has saved of an origin. */
+    /** Returns the saved summary of an origin, from this leader or an earlier one. */
     Stamps.@Nullable Summary of(long origin) {
         Entry entry = queue.replicas() == null ? null : entries().get(origin);
         return entry == null ? null : entry.summary;

@@ -18,7 +18,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 final class Stamps {
     static final int MAX_ORIGINS = 4096;
 
-    /** More publishes than an origin's credit lets it leave unanswered. */
+    /** An upper bound for an origin's unanswered publishes, which its credit limits. */
     private static final int MAX_UNANSWERED = 1 << 16;
 
     private static final int MAX_RUNS = 32;

@@ -1,31 +1,36 @@
 package io.jumpmq.broker.loop;
 
 /**
- * Decides when a thread that works in rounds should pause before the next one, because each round finds very little and costs as
- * much as one that finds a full batch: a socket that brings one small message at a time, a flush of the disk for one confirm. Most of
- * that is saved when ten come in one batch. But whoever waits for an answer before he goes on gains nothing by it and would lose
- * time. So pausing is tried, measured, and kept only while it pays: rounds find at least {@value #GAIN} times as much, and no
- * less comes in per second. Each {@link Source} is measured by what it brings without pauses, so that one's bulk does not hide that
- * another is held up. A pause that pays grows while the load is heavy enough for a longer one to fill a batch.
+ * Decides when a thread that works in rounds should pause before the next round. A round that finds one small message
+ * on a socket, or flushes the disk for one confirm, costs as much as a round with a full batch, and a short pause lets
+ * a batch form. But a client that waits for each answer before it continues only loses time by that.
  *
- * <p>Not thread-safe; belongs to the thread. It has no clock of its own.
+ * <p>So this class tries pauses, measures them, and keeps them only while they pay off: rounds must find at least
+ * {@value #GAIN} times as much, and throughput must not fall. Each {@link Source} is compared with its own rate without
+ * pauses, so that a busy source does not hide that another is slowed. A pause that pays off grows while the load is
+ * heavy enough for a longer one to fill a batch.
+ *
+ * <p>It belongs to one thread, and has no clock of its own.
  */
 public final class Coalescing {
-    /** So many rounds are measured at a time. */
+    /** The number of rounds in one measurement. */
     static final int WINDOW = 64;
 
     private static final double GAIN = 1.5;
 
-    /** Rates vary by themselves: a tenth less is no loss. */
+    /** Rates vary anyway, so a drop of a tenth does not count as a loss. */
     private static final double MIN_RATE = 0.9;
 
-    /** After so many windows, what it is like without pauses is measured anew. */
+    /** After this many windows, the rate without pauses is measured again. */
     private static final int WINDOWS_UNTIL_DOUBTED = 64;
 
-    /** When it did not pay, it is tried again after 1, 2, 4 … windows, but at least once in so many. */
+    /** If pauses did not pay off, they are tried again after 1, 2, 4 … windows, but at least this often. */
     private static final int MAX_WINDOWS_BETWEEN_TRIALS = 256;
 
-    /** A find that replaces this many is a full batch, however small they are: the cost of a round does not depend on its size. */
+    /**
+     * A read that replaces this many counts as a full batch, however small they are, because the cost of a round does
+     * not depend on its size.
+     */
     private static final int FULL_FINDS = 16;
 
     private final long pauseNanos;
@@ -35,7 +40,7 @@ public final class Coalescing {
     private boolean pausing;
     private long currentPause;
 
-    /** Lowered for the rest of a trial when a longer pause has not paid. */
+    /** The longest pause. It is lowered for the rest of a trial when a longer pause has not paid off. */
     private long ceiling;
 
     private long windowStart;
@@ -44,7 +49,7 @@ public final class Coalescing {
     private long amount;
     private boolean foundThisRound;
 
-    /** How many finds it would have been without pauses. */
+    /** The number of reads that this window would have needed without pauses. */
     private double plainFinds;
 
     /** The number of the last window without pauses. */
@@ -55,7 +60,7 @@ public final class Coalescing {
     private int patience = 1;
     private int windowsUntilTrial = 1;
 
-    /** Where something is found, such as a socket; and what it has brought in a window without pauses. */
+    /** A source of work, such as a socket, and the amount that it delivered in a window without pauses. */
     public static final class Source {
         private int window = -1;
         private int finds;
@@ -63,23 +68,23 @@ public final class Coalescing {
     }
 
     /**
-     * A thread that does not pause yet.
+     * Starts without pauses.
      *
-     * @param pauseNanos how long a pause is; when rounds are half as long again apart on average, none is tried
-     * @param fullBatch a find as large as this is a batch worth its round
+     * @param pauseNanos the length of a pause; none is tried if rounds are on average 1.5 times that far apart
+     * @param fullBatch the amount at which one read is worth its round
      */
     public Coalescing(long pauseNanos, long fullBatch) {
         this(pauseNanos, pauseNanos, fullBatch);
     }
 
-    /** The same, with a pause that may double until it reaches {@code maxPauseNanos}. */
+    /** As above, with a pause that may double until it reaches {@code maxPauseNanos}. */
     public Coalescing(long pauseNanos, long maxPauseNanos, long fullBatch) {
         this.pauseNanos = pauseNanos;
         this.maxPauseNanos = maxPauseNanos;
         this.fullBatch = fullBatch;
     }
 
-    /** Something was there to be done: so many bytes, or messages, in one place. */
+    /** Records that a source had this many bytes or messages in the current round. */
     public void found(Source source, long howMuch) {
         boolean isKnown = source.window == plainWindow;
         if (pausing) {
@@ -96,9 +101,9 @@ public final class Coalescing {
     }
 
     /**
-     * A round is over, and the next may begin.
+     * Ends a round.
      *
-     * @return how long to pause first, in nanoseconds; 0: not at all
+     * @return the pause before the next round in nanoseconds; 0 for none
      */
     public long nextPause(long nowNanos) {
         if (foundThisRound) {
@@ -151,9 +156,10 @@ public final class Coalescing {
     }
 
     /**
-     * A light stream keeps the shortest pause, and so its latency: even the longest would not bring half a batch.
+     * A light stream keeps the shortest pause, and so its latency, because even the longest pause would not collect
+     * half a batch.
      *
-     * @param fill the part of a full batch that a find brings with the current pause
+     * @param fill the part of a full batch that one read gets with the current pause
      */
     private void adjustPause(boolean pays, double fill) {
         if (!pays) {

@@ -9,18 +9,18 @@ import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-threaded event loop. Everything that belongs to it is touched by its thread alone; whatever another loop has
- * to say to it comes as a pair of {@link Receiver} and message, so that a message costs no object of its own.
+ * A single-threaded event loop. Only its thread touches the state that belongs to it. Other loops send it pairs of a
+ * {@link Receiver} and a message, so that a message needs no task object.
  *
- * <p>What one turn of a loop sends is batched per target and handed over when the turn ends: one queue operation and at
- * most one wake-up for the whole batch. Messages from one loop to another, or to itself, arrive in the order sent and
- * never within the call that sent them. They are handed over before the actions of {@link #atTurnEnd} run, so that a
- * client that reads an answer finds its effect wherever it looks.
+ * <p>The messages of one turn are batched per target and handed over when the turn ends, with one queue operation and
+ * at most one wake-up per batch. Messages from one loop to another, or to itself, arrive in the order sent, and never
+ * within the call that sent them. They are handed over before the actions of {@link #atTurnEnd} run, so that a client
+ * that reads an answer finds its effect on every loop.
  *
- * <p>Threads: {@link #submit} and what tells how the loop is doing may be called by any, all else by the loop's own.
+ * <p>Any thread may call {@link #submit} and the statistics. Only the loop's own thread may call the other methods.
  */
 public final class Loop {
-    /** Batches taken in one turn before other work of the thread, such as sockets, gets its chance. */
+    /** The most batches in one turn, after which the thread serves other work such as sockets. */
     private static final int BATCHES_PER_TURN = 64;
 
     /** A turn takes no further batch from other loops after this many messages, which are a few milliseconds of work. */
@@ -33,7 +33,10 @@ public final class Loop {
 
     private final int index;
     private final LoopThread thread;
-    /** The variant without Unsafe, which newer Java versions warn of: one operation a batch costs nothing that shows. */
+    /**
+     * This variant avoids Unsafe, about which newer Java versions warn. With one operation per batch, it is not
+     * measurably slower.
+     */
     private final MpscUnboundedAtomicArrayQueue<Batch> mailbox = new MpscUnboundedAtomicArrayQueue<>(MAILBOX_CHUNK);
 
     private final AtomicBoolean awake = new AtomicBoolean();
@@ -57,9 +60,9 @@ public final class Loop {
     private long received;
 
     /**
-     * A new loop.
+     * Creates a loop.
      *
-     * @param index its place among the loops of one broker, from 0 on
+     * @param index its index among the broker's loops, from 0
      */
     public Loop(int index, LoopThread thread) {
         this.index = index;
@@ -70,10 +73,13 @@ public final class Loop {
         return index;
     }
 
-    /** The time of this turn, in milliseconds since 1970: read once a turn. It does not jump when a clock is set. */
+    /**
+     * The time of this turn in milliseconds since 1970. It is read once per turn, and does not jump when the system
+     * clock is set.
+     */
     public long nowMillis() {
         if (!inTurn) {
-            return thread.nowMillis(); // Nobody would forget it in time.
+            return thread.nowMillis(); // Outside a turn, nothing would reset a cached time.
         }
         if (turnMillis == 0) {
             turnMillis = thread.nowMillis();
@@ -82,8 +88,8 @@ public final class Loop {
     }
 
     /**
-     * Sets what has to go on while one turn keeps the loop's timers and sockets waiting. The action runs in the middle of
-     * that turn's work, so it must not depend on its state. Before the loop runs.
+     * Sets an action that must keep running while one long turn delays the loop's timers and sockets. It runs in the
+     * middle of that turn's work, so it must not depend on that work's state. Call it before the loop runs.
      */
     public void duringLongTurns(Runnable action) {
         longTurnAction = action;
@@ -102,12 +108,12 @@ public final class Loop {
         }
     }
 
-    /** Nanoseconds since any fixed moment, for how long something takes: read anew with each call. */
+    /** A monotonic time in nanoseconds, for measuring durations. Each call reads the clock. */
     public long nanoTime() {
         return thread.nanoTime();
     }
 
-    /** The time for people, in milliseconds since 1970; it follows the machine's clock. */
+    /** The system clock's time in milliseconds since 1970, for display. */
     public long wallMillis() {
         return thread.wallMillis();
     }
@@ -139,12 +145,15 @@ public final class Loop {
         return scheduled;
     }
 
-    /** Runs {@code action} when the machine's clock shows the next multiple of a period: so all that is done now and then shares its wake-ups. */
+    /**
+     * Runs {@code action} when the system clock reaches the next multiple of a period, so that periodic tasks share
+     * their wake-ups.
+     */
     public Timer scheduleTick(Runnable action, long periodMillis) {
         return schedule(action, periodMillis - Math.floorMod(wallMillis(), periodMillis));
     }
 
-    /** Runs something that comes from outside, such as a socket's event, as one turn. */
+    /** Runs an external event, such as a socket's, as one turn. */
     public void run(Runnable action) {
         inTurn = true;
         try {
@@ -155,7 +164,10 @@ public final class Loop {
         endTurn();
     }
 
-    /** Has {@code action} run once when this turn ends. Callers remember that they asked; the loop does not. */
+    /**
+     * Runs {@code action} once when this turn ends. The loop does not remove duplicates, so callers must register only
+     * once.
+     */
     public void atTurnEnd(Runnable action) {
         if (turnEndCount == turnEnds.length) {
             turnEnds = Arrays.copyOf(turnEnds, turnEndCount * 2);
@@ -187,7 +199,7 @@ public final class Loop {
         isEndingRound = false;
     }
 
-    /** Tells of a defect that left nothing half done, after an error was given to whoever it hit. */
+    /** Reports a defect that left no state half changed, after the affected client has received an error. */
     public void survived(Throwable defect) {
         thread.survived(defect);
     }
@@ -202,29 +214,29 @@ public final class Loop {
                 rounds++;
             } while (hasPending());
         } catch (RuntimeException | Error e) {
-            thread.failed(e); // Out of memory, most likely: nothing else here can fail.
+            thread.failed(e); // This is most likely an OutOfMemoryError, since nothing else here can fail.
         }
         inTurn = false;
         turnMillis = 0;
         turns++;
     }
 
-    /** How many messages wait here. The answer is a moment old. */
+    /** The number of waiting messages. It may be slightly stale. */
     public long backlog() {
         return backlog.get();
     }
 
-    /** How many turns there were. The answer is a moment old. */
+    /** The number of turns so far. It may be slightly stale. */
     public long turns() {
         return turns;
     }
 
-    /** How many messages were received from loops, this one among them. The answer is a moment old. */
+    /** The number of messages received from all loops, including this one. It may be slightly stale. */
     public long received() {
         return received;
     }
 
-    /** How long its thread has worked, in nanoseconds of a processor; -1: nobody can tell. */
+    /** The thread's CPU time in nanoseconds; -1 if it is unknown. */
     public long busyNanos() {
         return thread.busyNanos();
     }
@@ -240,7 +252,10 @@ public final class Loop {
         }
     }
 
-    /** Delivers all batches; the loop's own one, if any is left, too: talking to itself must not starve the sockets. */
+    /**
+     * Hands over all batches. A remaining batch for this loop goes through the mailbox too, so that messages to itself
+     * cannot starve the sockets.
+     */
     private void handOver() {
         for (int i = 0; i < outbox.length; i++) {
             Batch batch = outbox[i];
@@ -351,7 +366,7 @@ public final class Loop {
         }
     }
 
-    /** Receivers and their messages in turn, for one target. */
+    /** The messages for one target, as alternating receivers and messages. */
     private static final class Batch {
         private final Loop target;
         private Object[] pairs = new Object[16];

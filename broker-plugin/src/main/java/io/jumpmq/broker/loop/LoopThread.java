@@ -2,9 +2,12 @@ package io.jumpmq.broker.loop;
 
 import java.util.concurrent.TimeUnit;
 
-/** What a loop runs on: one thread, its clock and its timer. The rim provides it; tests step through a simulated one. */
+/**
+ * The thread, clock and timer on which a loop runs. The transport provides the real one, and tests step through a
+ * simulated one.
+ */
 public interface LoopThread {
-    /** Has the thread run {@code task} after what it was given before. Any thread may call this. */
+    /** Runs {@code task} on the thread, after the tasks that were submitted before. Any thread may call this. */
     void execute(Runnable task);
 
     /** Runs {@code task} when the thread has no more input, or after a few polls. On the thread itself. */
@@ -19,31 +22,31 @@ public interface LoopThread {
      */
     Timer schedule(Runnable task, long delayMillis);
 
-    /** Milliseconds since 1970, by a clock that does not jump: for what is due after a while. */
+    /** Milliseconds since 1970 by a clock that does not jump, for deadlines. */
     long nowMillis();
 
-    /** Milliseconds since 1970 as the machine's clock has them, which may be set: for what people read. */
+    /** Milliseconds since 1970 by the system clock, which may be set. It is for display. */
     default long wallMillis() {
         return nowMillis();
     }
 
-    /** Nanoseconds since any fixed moment, for how long something takes. */
+    /** A monotonic time in nanoseconds, for measuring durations. */
     default long nanoTime() {
         return TimeUnit.MILLISECONDS.toNanos(nowMillis());
     }
 
-    /** How long it has worked, in nanoseconds of a processor; -1: it cannot tell. Any thread may call this. */
+    /** The thread's CPU time in nanoseconds; -1 if it is unknown. Any thread may call this. */
     default long busyNanos() {
         return -1;
     }
 
     /**
-     * Told of what a receiver or a task threw: a defect, and nobody knows what it left half done. The loop goes on, so that
-     * the broker can be stopped in order, which is what has to happen now.
+     * Reports that a receiver or a task has thrown, and may have left state half changed. The broker must stop now, and
+     * the loop continues so that it can stop in an orderly way.
      */
     void failed(Throwable failure);
 
-    /** Told of a defect that left nothing half done: whoever it hit was given an error. */
+    /** Reports a defect that left no state half changed. The affected client has received an error. */
     default void survived(Throwable defect) {
         failed(defect);
     }

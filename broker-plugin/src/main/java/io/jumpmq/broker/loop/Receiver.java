@@ -1,6 +1,6 @@
 package io.jumpmq.broker.loop;
 
-/** Takes what another loop sent, on its own loop. */
+/** Receives a message from another loop, and runs on the target's loop. */
 @FunctionalInterface
 public interface Receiver<M> {
     void receive(M message);

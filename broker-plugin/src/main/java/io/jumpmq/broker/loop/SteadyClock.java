@@ -4,9 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The time of a node: that of the wall when it started, and what has passed since by a clock that nobody sets. So what is
- * due after a while (expiry, heartbeats, leases) is due after that while, whatever the machine's clock is set to meanwhile; a
- * restart begins with the wall's time again. Any thread.
+ * A node's clock: the wall-clock time at its start, plus the time since then by a monotonic clock. Expiry, heartbeats
+ * and leases are therefore not affected when the system clock is set. A restart reads the wall clock again.
+ * Thread-safe.
  */
 public final class SteadyClock {
     private final LongSupplier wallMillis;
@@ -15,10 +15,10 @@ public final class SteadyClock {
     private final long startedNanos;
 
     /**
-     * A clock that starts now.
+     * Creates a clock that starts now.
      *
      * @param wallMillis milliseconds since 1970, which may jump
-     * @param nanoTime nanoseconds since whenever, which never do
+     * @param nanoTime a monotonic time in nanoseconds
      */
     public SteadyClock(LongSupplier wallMillis, LongSupplier nanoTime) {
         this.wallMillis = wallMillis;
@@ -27,7 +27,7 @@ public final class SteadyClock {
         this.startedNanos = nanoTime.getAsLong();
     }
 
-    /** The machine's clocks. */
+    /** Creates a clock from the system's clocks. */
     public static SteadyClock ofMachine() {
         return new SteadyClock(System::currentTimeMillis, System::nanoTime);
     }
@@ -37,12 +37,12 @@ public final class SteadyClock {
         return startedMillis;
     }
 
-    /** Milliseconds since 1970, if the wall's clock was right at the start; never less than before. */
+    /** Milliseconds since 1970, if the wall clock was right at the start. It never decreases. */
     public long nowMillis() {
         return startedMillis + TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startedNanos);
     }
 
-    /** What the wall's clock says, for people: milliseconds since 1970. */
+    /** The wall-clock time in milliseconds since 1970, for display. */
     public long wallMillis() {
         return wallMillis.getAsLong();
     }

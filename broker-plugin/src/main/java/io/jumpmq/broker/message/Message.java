@@ -7,12 +7,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A published message. Header and body are kept encoded as they came, and go out so again.
+ * A published message. Its header and body stay in the encoding in which they arrived, and are delivered unchanged.
  *
- * <p>The arrays are shared, between messages too where they are equal: nobody may write to them.
+ * <p>Equal arrays may be shared between messages, so no code may write to them.
  */
 public final class Message implements PublishedMessage {
-    /** What an instance costs beside its arrays' contents: object headers, references, a queue's entry. In bytes. */
+    /**
+     * The bytes that an instance takes besides its arrays' contents: object headers, references and a queue's entry.
+     */
     public static final int OVERHEAD_BYTES = 160;
 
     /** Stands for a body that was released. It is recognised by its identity. */
@@ -23,17 +25,17 @@ public final class Message implements PublishedMessage {
     private final MessageHeader header;
     private final byte[] body;
 
-    // A queue needs no more than these: so its core fetches one line of cache from the publisher's, and not one for
-    // each array.
+    // A queue needs only these sizes. Copying them here lets its core fetch one cache line from the publisher's core,
+    // instead of one per array.
     private final int bodyBytes;
     private final int footprint;
 
     /**
-     * A message of these parts.
+     * Creates a message.
      *
      * @param exchange the name of the exchange that it was published to; "" is the default exchange
      * @param routingKey UTF-8
-     * @param header what it says beside these, and the format of its body
+     * @param header its properties, and the format of its body
      * @param body may be empty
      */
     public Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body) {
@@ -113,12 +115,12 @@ public final class Message implements PublishedMessage {
         return new String(routingKey, StandardCharsets.UTF_8);
     }
 
-    /** What its body carries, whichever way its protocol wraps it. */
+    /** The application's bytes, without the protocol's wrapping. */
     public byte[] payload() {
         return header.format().payload(body());
     }
 
-    /** This message for a client of another protocol; itself if that is its own. */
+    /** Converts the message for a client of another protocol. It returns this message if the format is its own. */
     public Message in(MessageFormat format) {
         return header.format() == format ? this : format.message(exchange, routingKey, header.properties(), payload());
     }
@@ -127,7 +129,7 @@ public final class Message implements PublishedMessage {
         return header;
     }
 
-    // What routing may look at.
+    // The methods of PublishedMessage, for routers.
 
     @Override
     public @Nullable Object header(String name) {

@@ -7,11 +7,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What comes before a message's body: its properties, encoded as they came, and of these what the broker looks at for every
- * message, read once. Messages whose properties are equal may share one. Immutable.
+ * A message's properties in their original encoding, with the few that the broker needs for every message already
+ * decoded. It is immutable, and messages with equal properties may share one.
  */
 public abstract class MessageHeader {
-    /** For {@link #expirationMillis}: it does not expire. */
+    /** The value of {@link #expirationMillis} for a message that does not expire. */
     public static final long NEVER = Long.MAX_VALUE;
 
     private final byte[] encoded;
@@ -20,7 +20,7 @@ public abstract class MessageHeader {
     private final int priority;
     private final long expirationMillis;
 
-    /** A header; nobody may write to the array. */
+    /** Creates a header. No code may write to the array afterwards. */
     protected MessageHeader(
             byte[] encoded, boolean persistent, boolean mayHaveCopies, int priority, long expirationMillis) {
         this.encoded = encoded;
@@ -30,10 +30,10 @@ public abstract class MessageHeader {
         this.expirationMillis = expirationMillis;
     }
 
-    /** How it and its message's body are encoded. */
+    /** The format of this header and of its message's body. */
     public abstract MessageFormat format();
 
-    /** As it came; nobody may write to it. */
+    /** The original encoding, which callers must not modify. */
     public final byte[] encoded() {
         return encoded;
     }
@@ -43,7 +43,7 @@ public abstract class MessageHeader {
         return persistent;
     }
 
-    /** Whether its {@link #headers} may name further routing keys, in CC and BCC; to be asked first, for they cost more. */
+    /** Whether {@link #headers} may contain CC or BCC. Check this first, because decoding the headers costs more. */
     public final boolean mayHaveCopies() {
         return mayHaveCopies;
     }
@@ -53,7 +53,7 @@ public abstract class MessageHeader {
         return priority;
     }
 
-    /** How long the message may wait in a queue; {@link #NEVER} ends it if it does not say. */
+    /** How long the message may wait in a queue; {@link #NEVER} if it has no TTL. */
     public final long expirationMillis() {
         return expirationMillis;
     }
@@ -61,7 +61,7 @@ public abstract class MessageHeader {
     /** Seconds since 1970; null if there is none. */
     public abstract @Nullable Long timestamp();
 
-    /** What its publisher tells it from others by, as text; null if there is nothing. */
+    /** The message id as text; null if there is none. */
     public @Nullable String messageId() {
         return properties().messageId();
     }
@@ -72,7 +72,7 @@ public abstract class MessageHeader {
         return id == null ? null : id.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** What it is an answer to, as text; null if there is nothing. */
+    /** The correlation id as text; null if there is none. */
     public @Nullable String correlationId() {
         return properties().correlationId();
     }
@@ -82,15 +82,15 @@ public abstract class MessageHeader {
         return properties().appId();
     }
 
-    /** The publisher's own fields; empty if there are none. */
+    /** The application headers; empty if there are none. */
     public abstract FieldTable headers();
 
-    /** One of these; null if it is not there, or void. */
+    /** One application header; null if it is absent or void. */
     public @Nullable Object header(String name) {
         return headers().get(name);
     }
 
-    /** All that it says. */
+    /** Decodes all properties. */
     public abstract MessageProperties properties();
 
     /**
@@ -106,10 +106,10 @@ public abstract class MessageHeader {
     public abstract MessageHeader without(String name);
 
     /**
-     * That of its dead letter, which does not expire; all else is as it came.
+     * Returns the header of the message's dead letter, which has no TTL. The other properties are unchanged.
      *
-     * @param changes headers that are others then, of those that brokers write; null takes one out
-     * @param diedMillis when it died, since 1970
+     * @param changes the broker's headers to set; a null value removes one
+     * @param diedMillis when the message was dead-lettered, since 1970
      */
     public abstract MessageHeader ofDeadLetter(Map<String, ? extends @Nullable Object> changes, long diedMillis);
 }

@@ -1,4 +1,4 @@
-/** Messages as they came from their publishers: immutable, shared by all queues that hold them and by all threads. */
+/** Messages as their publishers sent them. They are immutable, and shared by all queues and threads. */
 @NullMarked
 package io.jumpmq.broker.message;
 

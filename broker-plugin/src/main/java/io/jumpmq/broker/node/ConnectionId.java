@@ -1,9 +1,9 @@
 package io.jumpmq.broker.node;
 
 /**
- * A client's connection: no two have the same, on whatever nodes and whenever.
+ * Identifies a client connection across all nodes and restarts.
  *
- * @param number counts from 1 on in each incarnation of a node; 0: {@link Incarnation#operator}
+ * @param number counts from 1 in each incarnation of a node; 0 is {@link Incarnation#operator}
  */
 public record ConnectionId(Incarnation node, long number) {
     @Override

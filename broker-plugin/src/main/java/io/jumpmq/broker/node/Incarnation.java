@@ -1,33 +1,37 @@
 package io.jumpmq.broker.node;
 
 /**
- * One life of a node, from a start to its end. What belongs to an incarnation goes with it, and nothing else does.
+ * One run of a node, from its start until it stops. Connections and transient queues end with their incarnation.
  *
- * @param number 1 for the first start; grows with every other one, and is no smaller than the second since 1970 in which that was
+ * @param number 1 for the first start. It increases with each later start, to at least the start's time in seconds
+ *     since 1970
  */
 public record Incarnation(NodeId node, long number) {
-    /** That of records from before nodes had identities. */
+    /** The incarnation in records that were stored before nodes had identities. */
     public static final Incarnation UNKNOWN = new Incarnation(NodeId.unknown(), 0);
 
-    /** The first incarnation of a node that nobody has known before. */
+    /** The first incarnation of a new node. */
     public static Incarnation ofNewNode() {
         return new Incarnation(NodeId.random(), 1);
     }
 
     /**
-     * The incarnation that begins now. There may have been others after this one that nobody here knows of, when the node's data were set back
-     * to an earlier copy.
+     * Returns the incarnation that starts now. Its number comes from the clock, because a node that was restored from a
+     * backup does not know its later incarnations.
      */
     public Incarnation next(long nowMillis) {
         return new Incarnation(node, Math.max(number + 1, nowMillis / 1000));
     }
 
-    /** Whether it is over when that one has begun: an earlier one of the same node, or one of which nobody knows any more. */
+    /**
+     * Whether this incarnation has ended when the other starts: it is an earlier one of the same node, or it is {@link
+     * #UNKNOWN}.
+     */
     public boolean endedBefore(Incarnation other) {
         return equals(UNKNOWN) || (node.equals(other.node) && number < other.number);
     }
 
-    /** Who asks for something over this node's HTTP API, or the node itself: nobody's connection. */
+    /** The pseudo connection for requests of this node's HTTP API and of the node itself. */
     public ConnectionId operator() {
         return new ConnectionId(this, 0);
     }

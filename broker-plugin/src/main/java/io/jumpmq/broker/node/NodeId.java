@@ -3,24 +3,25 @@ package io.jumpmq.broker.node;
 import java.util.UUID;
 
 /**
- * A node, for good: chosen when its data directory is made and kept there, whatever the node is called and wherever it runs.
+ * A node's permanent identity. It is created with the data directory and stored there, and does not depend on the
+ * node's name or address.
  *
- * @param value random
+ * @param value a random UUID
  */
 public record NodeId(UUID value) {
     private static final NodeId UNKNOWN = new NodeId(new UUID(0, 0));
 
-    /** One that no node has had before. */
+    /** Creates a new identity. */
     public static NodeId random() {
         return new NodeId(UUID.randomUUID());
     }
 
-    /** The one that was kept as these bits. */
+    /** Restores an identity from its stored bits. */
     public static NodeId of(long high, long low) {
         return new NodeId(new UUID(high, low));
     }
 
-    /** The node of records from before nodes had identities: there was only one. */
+    /** The node in records that were stored before nodes had identities, when there were no clusters. */
     static NodeId unknown() {
         return UNKNOWN;
     }

@@ -39,7 +39,7 @@ public final class KeyControl {
     private final OverdueDeliveries overdue;
     private final MessageLog log;
 
-    /** Null in a plain queue. */
+    /** Null unless the queue is elastic. */
     private final @Nullable KeyLookup elastic;
 
     KeyControl(
@@ -117,8 +117,6 @@ public final class KeyControl {
     private long idOf(QueueEntry entry) {
         return ready.keyId(entry.message(), entry.position());
     }
-
-    // The first message.
 
     /**
      * Finds a key's oldest ready or unsettled message, at once or after reading the log.
@@ -203,15 +201,18 @@ public final class KeyControl {
                                 Objects.requireNonNull(retries.stuck().get(id)).key());
     }
 
-    /** No ready or unsettled message of another key has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * A lower bound for the positions of the ready and unsettled messages of keys that are not parked; {@link
+     * Long#MAX_VALUE} if there are none.
+     */
     public long oldestUnparkedPosition() {
         long oldestReady = elastic == null ? ready.firstPosition() : elastic.firstUnparkedPosition();
         return unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min);
     }
 
-    // The list.
+    // Listings for operators.
 
-    /** Any thread. */
+    /** Any thread may call it. */
     public StuckFigures figures() {
         return overdue.addTo(retries.figures());
     }

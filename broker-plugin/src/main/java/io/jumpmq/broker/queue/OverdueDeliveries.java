@@ -79,7 +79,7 @@ final class OverdueDeliveries {
                 : nowMillis - headSinceMillis;
     }
 
-    /** Any thread. A plain queue's head does not count, because other messages pass it. */
+    /** Adds the overdue keys, from any thread. A plain queue's head does not count, because other messages pass it. */
     StuckFigures addTo(StuckFigures failing) {
         return new StuckFigures(
                 failing.stuckKeys() + keys,

@@ -24,7 +24,10 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Counts a queue's messages and their memory. Current on the queue's loop, a moment old on any other thread. */
+/**
+ * Counts a queue's messages and their memory. The values are exact on the queue's loop, and may be slightly stale on
+ * other threads.
+ */
 public final class QueueStatistics {
     /** The memory that the log's index needs for a paged-out message. */
     private static final int INDEX_BYTES = 16;
@@ -67,12 +70,12 @@ public final class QueueStatistics {
         return (long) ready.count() + unacked.count() + deadLetters.count();
     }
 
-    /** How many of them are in memory. */
+    /** The number of messages in memory. */
     int heldMessages() {
         return (int) (messages() - storage.pagedOut.count());
     }
 
-    /** These messages, by position. On the queue's loop. */
+    /** The messages in memory, by position. Call it on the queue's loop. */
     List<QueueEntry> heldEntries() {
         List<QueueEntry> held = new ArrayList<>();
         ready.forEachHeld(held::add);
@@ -83,7 +86,7 @@ public final class QueueStatistics {
         return held;
     }
 
-    /** The size of their bodies. */
+    /** The size of the bodies in memory. */
     long heldBytes() {
         return ready.bytes()
                 + unacked.bytes()
@@ -92,7 +95,7 @@ public final class QueueStatistics {
                 - unacked.releasedBytes();
     }
 
-    /** Their whole size: bodies, headers and objects. */
+    /** The whole size of the messages in memory: bodies, headers and objects. */
     public long heldFootprint() {
         return (long) heldMessages() * Message.OVERHEAD_BYTES + heldBytes() + storage.headerBytes();
     }
@@ -128,7 +131,7 @@ public final class QueueStatistics {
         return overdue.addTo(retries.figures()).stuckKeys() > 0;
     }
 
-    /** Updates an elastic queue's verdict, and its warnings about consumers. On the queue's loop. */
+    /** Updates an elastic queue's diagnosis, and its warnings about consumers. Call it on the queue's loop. */
     public void reviewConsumers(long nowMillis) {
         if (ready instanceof BucketBacklog buckets) {
             buckets.review.sample(nowMillis);

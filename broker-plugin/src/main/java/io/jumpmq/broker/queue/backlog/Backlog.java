@@ -15,10 +15,10 @@ public interface Backlog {
     /** No message at or above this position may be delivered. Only the {@link Gate} calls this. */
     default void setGate(long position) {}
 
-    /** See {@code StuckFigures}. */
+    /** The parked keys, their messages and the buckets that they hold; see {@code StuckFigures}. */
     record Parked(int keys, int messages, int heldBuckets) {}
 
-    /** Parked messages count too. */
+    /** The number of ready messages, including parked ones. */
     int count();
 
     /** Size of the bodies. */
@@ -36,7 +36,7 @@ public interface Backlog {
     /** No ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
     long firstPosition();
 
-    /** The entry for a published message. It is not in the backlog yet. */
+    /** Creates the entry for a published message, without adding it to the backlog. */
     QueueEntry newEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis);
 
     /** Adds a message that was published after all others. */
@@ -75,7 +75,7 @@ public interface Backlog {
         return false;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     default Parked parked() {
         return new Parked(0, 0, 0);
     }
@@ -95,7 +95,7 @@ public interface Backlog {
     /** Memory has been released: a load that was refused may be tried again. */
     void resume();
 
-    /** The log has these messages from before the queue began. */
+    /** Adds the messages that the log had before the queue started. */
     void recover(LogListener.Recovered found);
 
     /** Takes the log's answer to a load. */

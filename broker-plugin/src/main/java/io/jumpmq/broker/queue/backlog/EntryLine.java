@@ -6,12 +6,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * First in, first out, in linked chunks: a backlog of millions grows without ever being copied, and what has drained is
- * given back.
- */
+/** A FIFO queue in linked chunks, so that a backlog of millions grows without copying, and emptied chunks are freed. */
 final class EntryLine {
-    /** The places of the first chunk. Each further one has twice as many, because most lines stay short. */
+    /** The capacity of the first chunk. Each further one is twice as large, because most queues stay short. */
     private static final int MIN_CHUNK = 8;
 
     private static final int MAX_CHUNK = 128;
@@ -51,7 +48,7 @@ final class EntryLine {
         QueueEntry entry = head();
         first.entries[head++] = null;
         if (isEmpty()) {
-            head = 0; // The chunk serves on: a short line stays in its first places.
+            head = 0; // The chunk is reused, so a short queue stays in its first slots.
             tail = 0;
         } else if (head == first.entries.length) {
             dropFirst();
@@ -74,7 +71,9 @@ final class EntryLine {
         Chunk drained = first;
         first = Objects.requireNonNull(drained.next, "the line goes on behind a drained chunk");
         head = 0;
-        drained.next = null; // Else a drained chunk in the old generation would drag its successors there.
+        drained.next =
+                null; // Otherwise an emptied chunk in the old generation would keep its successors alive until they are
+                      // promoted too.
     }
 
     private static final class Chunk {

@@ -7,9 +7,9 @@ import java.util.List;
 /** Takes the messages that leave a queue for an exchange: dead letters, or delayed messages that are due. */
 public interface ForwardOutput {
     /**
-     * A message as it is published, and where it goes.
+     * A message as it is published, and its targets.
      *
-     * @param targets distinct. A message without a route has a target that stands for that
+     * @param targets without duplicates. An unroutable message has one placeholder target
      */
     record Route(Message message, List<Target> targets) {}
 
@@ -18,7 +18,7 @@ public interface ForwardOutput {
         /** Identifies the destination on every node, and after a restart. */
         long id();
 
-        /** Whether it alone has no credit. If so, a {@code MessageQueue.tick} follows. */
+        /** Whether this target has no credit although others may have. If so, a {@code MessageQueue.tick} follows. */
         default boolean isStalled() {
             return false;
         }
@@ -31,7 +31,7 @@ public interface ForwardOutput {
         void answered(Result result, long nowMillis);
     }
 
-    /** What became of a message at one target. */
+    /** The result of sending a message to one target. */
     enum Result {
         /** The target has the message safely, or the message was dropped and counted. */
         DONE,

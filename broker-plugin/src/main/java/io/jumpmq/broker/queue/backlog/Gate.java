@@ -24,7 +24,7 @@ public final class Gate {
     private final Backlog ready;
     private final QueueStorage storage;
 
-    /** Those whose messages may still be in the queue, the oldest first. */
+    /** The releases whose messages may still be in the queue, the oldest first. */
     private final ArrayDeque<Release> releases = new ArrayDeque<>(0);
 
     private QueueLimits limits;
@@ -117,7 +117,7 @@ public final class Gate {
         }
     }
 
-    /** Whether the queue must refuse a message, if so many are added to its backlog. */
+    /** Whether the queue must refuse a message that would add this much to its backlog. */
     public boolean requiresRefusal(long addedCount, long addedBytes) {
         shrinkExemption();
         return limits.requireRefusal(

@@ -32,7 +32,7 @@ public final class PagedSequence {
     private final Priorities priorities;
     private final QueueStorage storage;
 
-    /** Shared by the sequences of one backlog. */
+    /** The totals, which the sequences of one backlog share. */
     private final Sum total;
 
     /** Published messages, behind all that is paged out. */
@@ -308,7 +308,7 @@ public final class PagedSequence {
         pager.pageOut(entry);
     }
 
-    /** The log has these messages, between two positions, from before the queue began. */
+    /** Adds the messages between two positions that the log had before the queue started. */
     public void recover(long first, long last, LogListener.Group group) {
         if (ticket == DEAD) {
             positions.addExactly(first);
@@ -331,7 +331,7 @@ public final class PagedSequence {
         return load != null && head() == null && !isEmpty();
     }
 
-    /** Whether messages are paged out, and little is left in front of them. */
+    /** Whether messages are paged out, and few are left in memory in front of them. */
     public boolean isRunningLow() {
         return pager.count() > 0 && load == null && (head() == null || insertedBytes < lastLoadBytes / 2);
     }

@@ -65,7 +65,7 @@ public final class Pager {
         return Message.OVERHEAD_BYTES + headerBytes + pagedOut.bytes() / Math.max(1, pagedOut.count());
     }
 
-    /** How many messages one load should read to fill so much memory; at least one. */
+    /** How many messages one load should read to fill this much memory; at least one. */
     public int messagesIn(long bytes) {
         return (int) Math.max(1, Math.min(MAX_LOAD_MESSAGES, Math.min(MAX_LOAD_BYTES, bytes) / messageBytes()));
     }
@@ -84,7 +84,7 @@ public final class Pager {
         storage.countPagedOut(1, bodyBytes, isPersistent, pagedOut);
     }
 
-    /** The log has these messages from before the queue began. */
+    /** Adds messages that the log had before the queue started. */
     public void recover(LogListener.Group group) {
         total.add(group.count(), group.bytes());
         storage.recovered(group, pagedOut);
@@ -135,7 +135,7 @@ public final class Pager {
         isStopped = true;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     public boolean isStopped() {
         return isStopped;
     }
@@ -153,7 +153,7 @@ public final class Pager {
     }
 
     /**
-     * Reserves memory for so many messages of the next load, and returns whether it was granted.
+     * Reserves memory for this many messages of the next load, and returns whether it was granted.
      *
      * @param outstandingBytes see {@link QueueOutput#reserve}
      */

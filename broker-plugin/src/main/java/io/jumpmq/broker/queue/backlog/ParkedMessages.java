@@ -18,7 +18,7 @@ final class ParkedMessages {
     private final IntFunction<PagedSequence> sequenceOf;
     private long residentBytes;
 
-    /** @param total of the whole backlog */
+    /** @param total the totals of the whole backlog */
     ParkedMessages(QueueStorage storage, Sum total, IntFunction<PagedSequence> sequenceOf) {
         this.total = total;
         this.pager = new Pager(0, storage, total);
@@ -69,7 +69,7 @@ final class ParkedMessages {
         resident.values().forEach(visitor);
     }
 
-    /** Pages out all messages if they take more than so much memory. */
+    /** Pages out all messages if they take more than {@code keepBytes}. */
     void pageOut(long keepBytes) {
         if (residentBytes > keepBytes) {
             resident.values().forEach(this::pageOut);

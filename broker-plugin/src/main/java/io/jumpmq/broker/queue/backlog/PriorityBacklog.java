@@ -35,7 +35,7 @@ public final class PriorityBacklog implements Backlog {
     /** By ascending priority; each is created with its first message. */
     private final @Nullable PagedSequence[] byLevel;
 
-    /** Those that exist, in no order. */
+    /** The sequences that exist, in no order. */
     private final List<PagedSequence> sequences = new ArrayList<>(1);
 
     private final PagedSequence lowest;
@@ -117,7 +117,7 @@ public final class PriorityBacklog implements Backlog {
         return position >= gate;
     }
 
-    /** Whether a message may be before the gate. */
+    /** Whether there may be a message that the gate does not hold. */
     public boolean hasDeliverable() {
         return total.count() > 0 && !isGated(next().headPosition());
     }

@@ -5,7 +5,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings.Overflow;
 
-/** How many messages a queue may have, how large they may be together, and how long they may wait: its settings as each message meets them. */
+/** Applies a queue's length limits and TTL to its messages. */
 public final class QueueLimits {
     private final long ttlMillis;
     private final long maxLength;
@@ -19,7 +19,7 @@ public final class QueueLimits {
         dropsHead = settings.overflow() == Overflow.DROP_HEAD;
     }
 
-    /** Whether a message has to be delivered in the moment in which it comes, or not at all. */
+    /** Whether the TTL is 0, so that a message must be delivered at once or not at all. */
     public boolean forbidWaiting() {
         return ttlMillis == 0;
     }
@@ -28,22 +28,22 @@ public final class QueueLimits {
         return count > maxLength || bytes > maxBytes;
     }
 
-    /** Whether so many messages are too many, and those in front have to go. */
+    /** Whether a backlog of this size exceeds a limit, so that its head must be dropped. */
     public boolean requireDrop(long count, long bytes) {
         return dropsHead && isExceededBy(count, bytes);
     }
 
-    /** Whether so many messages would be too many, and the last one is refused for that. */
+    /** Whether a backlog of this size would exceed a limit, so that the new message must be refused. */
     public boolean requireRefusal(long count, long bytes) {
         return !dropsHead && isExceededBy(count, bytes);
     }
 
-    /** When a message expires that comes now. */
+    /** The expiry time of a message that arrives now. */
     public long expiry(Message message, long nowMillis) {
         return later(nowMillis, Math.min(ttlMillis, message.header().expirationMillis()));
     }
 
-    /** The time after so many milliseconds, of which there may be more than time has. */
+    /** Adds a duration to a time without overflow. */
     public static long later(long nowMillis, long millis) {
         return millis > QueueEntry.NEVER - nowMillis ? QueueEntry.NEVER : nowMillis + millis;
     }

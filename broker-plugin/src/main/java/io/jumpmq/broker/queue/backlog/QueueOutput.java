@@ -5,8 +5,8 @@ import io.jumpmq.metrics.QueueEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a queue asks of its broker. Called on the queue's loop, in the middle of the queue's work: take note and return;
- * whatever is wanted of the queue in answer has to wait until its call has ended.
+ * What a queue's core needs from its broker. The methods are called on the queue's loop in the middle of its work, so
+ * they must not call the queue back before its own call has ended.
  *
  * <p>As a {@link ForwardOutput} it takes the dead letters. The log keeps each original until its dead letter is safe.
  */
@@ -21,7 +21,7 @@ public interface QueueOutput extends ForwardOutput {
         return false;
     }
 
-    /** A message has died, whatever becomes of it. For those who count. */
+    /** Counts a dead message, whether it is dead-lettered or dropped. */
     default void died(DeathReason reason) {}
 
     /** The queue has discarded a message without dead-lettering it or refusing it to its publisher. */
@@ -39,7 +39,7 @@ public interface QueueOutput extends ForwardOutput {
         return true;
     }
 
-    /** How much of what is ready the queue may keep in memory now; more would be paged out again. */
+    /** How many bytes of ready messages the queue may keep in memory now. More would be paged out again. */
     default long keepBytes() {
         return Long.MAX_VALUE;
     }
@@ -49,7 +49,7 @@ public interface QueueOutput extends ForwardOutput {
         return null;
     }
 
-    /** The queue has something for the operator's log. */
+    /** Reports an event for the operator's log. */
     default void report(QueueEvent event) {}
 
     /** Reports the memory that the deduplication window takes, and returns how much it may take. */
@@ -60,6 +60,9 @@ public interface QueueOutput extends ForwardOutput {
     /** Asks for a {@link MessageQueue#tick} soon. */
     default void wake() {}
 
-    /** The queue should be deleted. Said once each time it falls out of use; it works on until it is deleted. */
+    /**
+     * The queue has become unused and should be deleted. This is called once each time, and the queue keeps working
+     * until it is deleted.
+     */
     void unused(UnusedReason reason);
 }

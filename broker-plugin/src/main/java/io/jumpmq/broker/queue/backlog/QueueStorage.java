@@ -29,7 +29,7 @@ public final class QueueStorage {
     private final boolean isQuorum;
     private final boolean hasPriorities;
 
-    /** In the order of their positions. */
+    /** The confirms that wait for the log, in the order of their positions. */
     private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>(0);
 
     /** The paged-out messages of all pagers. */
@@ -80,12 +80,12 @@ public final class QueueStorage {
         return nextPosition++;
     }
 
-    /** Gives no lower position than this from now on. */
+    /** From now on, assigns no lower position than this. */
     public void continueFrom(long position) {
         nextPosition = Math.max(nextPosition, position);
     }
 
-    /** Size of what the messages in memory have beside their bodies. A header that several share counts for each. */
+    /** The size of the messages in memory, without their bodies. A shared header counts for each message. */
     public long headerBytes() {
         return headerBytes;
     }
@@ -243,7 +243,7 @@ public final class QueueStorage {
         }
     }
 
-    /** A message stays in memory. */
+    /** Counts the header of a message that stays in memory. */
     public void countHeaders(QueueEntry entry) {
         if (!entry.headersCounted()) {
             entry.markHeadersCounted(true);
@@ -342,7 +342,7 @@ public final class QueueStorage {
         }
     }
 
-    /** The log has these messages from before the queue began. */
+    /** Counts messages that the log had before the queue started. */
     void recovered(LogListener.Group group, Sum.PagedOut part) {
         countPagedOut(group.count(), group.bytes(), false, part);
         part.persistent.add(group.persistentCount(), group.persistentBytes());
@@ -421,7 +421,10 @@ public final class QueueStorage {
         }
     }
 
-    /** Deletes the queue from the log. Its publishers are confirmed: nothing can be lost any more. */
+    /**
+     * Deletes the queue from the log, and confirms its pending publishes, since the deletion would have dropped them
+     * anyway.
+     */
     public void deleteQueue() {
         states.abandon();
         if (isDurable || log.loads()) {

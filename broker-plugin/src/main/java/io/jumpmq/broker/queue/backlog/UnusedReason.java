@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.backlog;
 
-/** Why a queue has outlived its use. */
+/** Why a queue counts as unused. */
 public enum UnusedReason {
     /** It is an auto-delete queue, and its last consumer has gone. */
     LAST_CONSUMER_GONE,

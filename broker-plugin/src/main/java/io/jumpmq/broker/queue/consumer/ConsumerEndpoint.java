@@ -6,22 +6,22 @@ import io.jumpmq.broker.queue.port.Subscriber;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The channel behind a consumer, as its queue sees it. Called on the queue's loop, in the middle of the queue's work:
- * take note and return; whatever is wanted of the queue in answer has to wait until its call has ended.
+ * The channel behind a consumer, as its queue sees it. The methods are called on the queue's loop in the middle of its
+ * work, so they must not call the queue back before its own call has ended.
  */
 public interface ConsumerEndpoint {
-    /** A message for the consumer. Unless the consumer needs no acknowledgements, the channel now answers for it. */
+    /** Delivers a message. Unless the consumer uses automatic acknowledgement, the channel must settle it. */
     void deliver(QueueConsumer consumer, Delivery delivery);
 
-    /** The queue is gone, and the consumer with it. What was delivered may still be acknowledged, to no effect. */
+    /** The queue was deleted, which cancels the consumer. Its deliveries may still be acknowledged, without effect. */
     void cancelled(QueueConsumer consumer);
 
     /**
-     * A message waits which only lacks credit. Said once: not again before {@code MessageQueue.credit} was called.
+     * A message is ready, but the consumer has no credit. This is not called again before {@code MessageQueue.credit}.
      */
     void wantsCredit(QueueConsumer consumer);
 
-    /** A drain has ended, and cancelled {@code count} of the consumer's unused credit. */
+    /** An AMQP 1.0 drain request has ended, and has cancelled {@code count} of the consumer's unused credit. */
     void creditReturned(QueueConsumer consumer, int count);
 
     /** See {@link Subscriber#holder}. */

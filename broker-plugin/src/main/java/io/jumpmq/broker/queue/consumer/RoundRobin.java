@@ -3,16 +3,16 @@ package io.jumpmq.broker.queue.consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose turn it is among consumers: those of the highest priority first, and among equals the one
- * that waits longest. A doubly linked list through the consumers themselves for each priority, so that a turn costs the
- * same with two consumers as with two thousand.
+ * Chooses the next consumer: the highest priority first, and among equals the one that has waited longest. Each
+ * priority has a doubly linked list through the consumers themselves, so that a turn costs the same with two consumers
+ * as with two thousand.
  */
 public final class RoundRobin {
     /** The consumers of one priority. */
     public static final class Rank {
         private final int priority;
 
-        /** How many consumers take part, with room or without. */
+        /** The number of consumers of this priority, with or without capacity. */
         private int members;
 
         @Nullable private QueueConsumer first;
@@ -38,7 +38,7 @@ public final class RoundRobin {
         return null;
     }
 
-    /** Takes a consumer on; it has no turn before it {@linkplain #join joins}. */
+    /** Registers a consumer. It gets no turn until it {@linkplain #join joins}. */
     public void enter(QueueConsumer consumer) {
         Rank rank = rankOf(consumer.priority());
         rank.members++;
@@ -55,7 +55,10 @@ public final class RoundRobin {
         consumer.rank = null;
     }
 
-    /** Puts a consumer at the end of its rank; for one that did not enter, or has joined already, nothing happens. */
+    /**
+     * Puts a consumer at the end of its priority's list. It has no effect if the consumer is not registered or has
+     * already joined.
+     */
     public void join(QueueConsumer consumer) {
         Rank rank = consumer.rank;
         if (rank == null || consumer.inRotation) {

@@ -17,7 +17,7 @@ final class IdLog {
     static final int TAIL_POSITIONS = 1024;
     static final int TAIL_MILLIS = 100;
 
-    // Small pages are merged when they have so many ids in all, or are so many.
+    // Small pages are merged when they reach this number of ids, or this number of pages.
     private static final int MERGE_IDS = 1000;
     private static final int MERGE_PAGES = 256;
 
@@ -43,7 +43,7 @@ final class IdLog {
         this.states = states;
     }
 
-    /** Writes a page unless a start would find a message that is appended now. */
+    /** Writes a page unless recovery would find a message that is appended now in the tail. */
     void beforeAppend(long nextPosition, long nowMillis) {
         lastMillis = nowMillis;
         if (pages.isEmpty()
@@ -83,7 +83,7 @@ final class IdLog {
         tailPosition = NO_TAIL;
     }
 
-    /** A start has added the ids of the page at this position to the set. */
+    /** Recovery has added the ids of the page at this position to the set. */
     void recovered(long position) {
         pages.add(new Page(position, ids.end()));
     }

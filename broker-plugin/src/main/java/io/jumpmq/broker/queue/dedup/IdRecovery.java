@@ -34,7 +34,7 @@ public final class IdRecovery {
             pagePosition = record.position();
             pageMillis = millis;
         } else {
-            storage.states().delete(record.position()); // It has served its move.
+            storage.states().delete(record.position()); // This record was needed only for the queue's move.
         }
     }
 

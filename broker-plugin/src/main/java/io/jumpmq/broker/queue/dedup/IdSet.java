@@ -21,7 +21,7 @@ final class IdSet {
     /** A ring with room for twice the table's size. */
     private long[][] chunks = {};
 
-    /** The lower halves of sequence numbers. An outdated one may name an id of another slot, which is harmless. */
+    /** The lower 32 bits of sequence numbers. An outdated one may name an id of another slot, which is harmless. */
     private int[] table = {};
 
     /** Depends on the time, so that a publisher cannot prepare ids that share a slot. */

@@ -30,7 +30,7 @@ final class DelayPaging {
     /** The last position that the scan has to read. */
     private long scanLast = NO_SCAN;
 
-    /** @param total of all pending messages */
+    /** @param total the totals of all pending messages */
     DelayPaging(QueueStorage storage, Sum total, Consumer<QueueEntry> pagedIn) {
         this.pager = new Pager(0, storage, total);
         this.pagedIn = pagedIn;

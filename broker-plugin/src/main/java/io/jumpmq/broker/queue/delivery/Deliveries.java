@@ -58,7 +58,10 @@ public final class Deliveries implements Claimable {
         feed.deliver(this, nowMillis);
     }
 
-    /** Whether a consumer may get this ready message now. If so, it must get it; if not, it has no room any more. */
+    /**
+     * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the consumer has no
+     * capacity any more.
+     */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         return retries.suspects().admit(consumer, entry, nowMillis);
     }
@@ -199,7 +202,7 @@ public final class Deliveries implements Claimable {
         }
     }
 
-    /** The first in the queue dies first. */
+    /** The messages are dead-lettered in the queue's order. */
     public void reject(List<Delivery> deliveries, long nowMillis) {
         for (Delivery delivery : deliveries.stream()
                 .sorted(Comparator.comparingLong(Delivery::position))
