@@ -51,7 +51,7 @@ public final class DeliveryMemory {
         }
     }
 
-    /** An unsettled delivery has been made from this entry. */
+    /** Called after this entry has become an unsettled delivery. */
     void handedOut(QueueEntry entry) {
         if (releasesBodies && entry.message().hasReleasableBody()) {
             releaseBody(entry);

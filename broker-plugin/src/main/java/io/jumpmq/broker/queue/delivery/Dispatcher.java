@@ -12,7 +12,7 @@ public interface Dispatcher {
     /** Removes consumers that were added. */
     void remove(List<QueueConsumer> leaving);
 
-    /** The consumer that is to get this message; null if none can take it now. */
+    /** The consumer that should get this message; null if none can take it now. */
     @Nullable QueueConsumer next(QueueEntry entry);
 
     /** The consumer got the message for which it was chosen. */

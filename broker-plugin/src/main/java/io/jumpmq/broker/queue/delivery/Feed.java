@@ -28,7 +28,7 @@ public interface Feed {
      */
     void dropExpired(long nowMillis);
 
-    /** When it has something to do; {@link Long#MAX_VALUE}: never. */
+    /** The next time at which it has work, or {@link Long#MAX_VALUE}. */
     long nextDeadline();
 
     /** The consumer to which a new message passes straight through; null if it has to wait. */
@@ -37,7 +37,7 @@ public interface Feed {
     /** Delivers until no consumer can take a message. */
     void deliver(Deliveries deliveries, long nowMillis);
 
-    /** Messages were appended, fetched or dropped, or the settings have changed: does what consumers need after that. */
+    /** Loads and delivers as needed after messages were appended, fetched or dropped, or the settings have changed. */
     void followUp(Deliveries deliveries, long nowMillis);
 
     /** Removes the message for a get; null if there is none in memory. */
@@ -52,9 +52,13 @@ public interface Feed {
     /** Whether a load is in flight that brings a message for this consumer. */
     boolean isLoadingFor(QueueConsumer consumer);
 
-    // Only an elastic queue needs the rest: its buckets have holders, and its members outlast a leader.
+    // Only an elastic queue needs the remaining methods, because its buckets have holders and its members outlast a
+    // leader.
 
-    /** A message is out until it is settled. The consumer is null if it counts against no prefetch limit. */
+    /**
+     * A message has become an unsettled delivery. The consumer is null if the delivery counts against no prefetch
+     * limit.
+     */
     default void held(QueueEntry entry, @Nullable QueueConsumer consumer) {}
 
     /** Adds the headers that a consumer has asked for. The consumer is null for a get. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each message. */
 public final class HeadFeed implements Feed {
-    /** Supplies a new consumer until the first load arrives. */
+    /** The bytes kept at the head, which supply a new consumer until the first load arrives. */
     private static final long HEAD_BYTES = 2L * Pager.MAX_LOAD_BYTES;
 
     private final PriorityBacklog ready;
@@ -122,7 +122,8 @@ public final class HeadFeed implements Feed {
     public void followUp(Deliveries deliveries, long nowMillis) {
         readAhead(false);
         if (ready.lagBytes() > HEAD_BYTES && isOnlyGrowing() && isAllStored()) {
-            ready.pageOutTail(HEAD_BYTES); // Copies in memory would only make the collector pause all queues.
+            ready.pageOutTail(
+                    HEAD_BYTES); // Keeping more in memory would only lengthen the collector's pauses for all queues.
         }
     }
 

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells about when the message at a position arrived, without a time in each message. It keeps ten samples a second, and thins out
- * the older ones so that the error stays a small part of the age.
+ * Estimates when the message at a position arrived, without storing a time in each message. It keeps ten samples a
+ * second, and thins out the older ones so that the error stays a small part of the age.
  */
 public final class ArrivalTimes {
     private static final long STEP_MILLIS = 100;
@@ -16,7 +16,7 @@ public final class ArrivalTimes {
     private final List<Sample> samples = new ArrayList<>();
     private long nextMillis = Long.MIN_VALUE;
 
-    /** The queue runs. Messages that it has recovered count from the first such call. */
+    /** Starts the clock. Recovered messages count as having arrived at the first call. */
     public void start(long nowMillis) {
         if (samples.isEmpty()) {
             samples.add(new Sample(-1, nowMillis));

@@ -14,7 +14,7 @@ final class AssignmentHeaders {
 
     private final AssignmentNumbers numbers;
 
-    /** By bucket, the consumer that its number belongs to; null if the next delivery needs a new number. */
+    /** By bucket, the consumer that has the current assignment number; null if the next delivery needs a new number. */
     private final @Nullable QueueConsumer[] receivers;
 
     private final long[] current;
@@ -25,7 +25,7 @@ final class AssignmentHeaders {
         this.current = new long[buckets];
     }
 
-    /** A message of the bucket is with this consumer, or was fetched (null). */
+    /** Records that a message of the bucket went to this consumer, or to a get if it is null. */
     void wentTo(int bucket, @Nullable QueueConsumer consumer) {
         if (receivers[bucket] != consumer) {
             receivers[bucket] = null;

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  * uses numbers below it only once that record is safe. The next leader starts at the limit.
  */
 final class AssignmentNumbers {
-    /** So many numbers are reserved at once. The next block is reserved when half of them are left. */
+    /** This many numbers are reserved at once. The next block is reserved when half of them are left. */
     private static final long BLOCK = 1 << 20;
 
     /** The clock is a floor for a queue that was declared again or restored. Numbers stay exact in JavaScript. */

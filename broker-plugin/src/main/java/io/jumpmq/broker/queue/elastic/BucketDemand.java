@@ -1,14 +1,14 @@
 package io.jumpmq.broker.queue.elastic;
 
-/** How much work one bucket brings: the rate of its messages, and what each costs. */
+/** The work that one bucket causes: the rate of its messages, and the cost of each. */
 final class BucketDemand {
-    /** The estimate of the cost starts as if so many messages had the average cost. */
+    /** The estimate of the cost starts as if this many messages had the average cost. */
     private static final float PRIOR_MESSAGES = 2;
 
     /** A longer time is more likely a pause of the consumer than the cost of the message. */
     private static final float MAX_COST = 50;
 
-    /** The sums of the costs are halved at so many messages. */
+    /** The sums of the costs are halved after this many messages. */
     private static final float FADE_MESSAGES = 1_024;
 
     private float rate;
@@ -27,7 +27,7 @@ final class BucketDemand {
         completed++;
     }
 
-    /** A message took so many times the average of its member. */
+    /** Records a message's cost, as a multiple of its member's average. */
     void took(double cost) {
         costs += Math.min(MAX_COST, (float) cost);
         if (++timed >= FADE_MESSAGES) {

@@ -5,7 +5,7 @@ import java.util.function.IntPredicate;
 
 /** Buckets ordered by a position, or by their rank. Adding, moving and removing any bucket cost O(log n). */
 public final class BucketHeap {
-    /** In place of a bucket. */
+    /** Stands for no bucket. */
     public static final int NONE = -1;
 
     private final BucketInts slots;

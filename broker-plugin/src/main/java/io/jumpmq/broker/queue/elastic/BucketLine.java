@@ -37,7 +37,7 @@ final class BucketLine {
     /** How many parked keys have no line of their own, and so stop the whole bucket. */
     int blockingKeys;
 
-    /** The part of {@link #count} that its owner's counts include. */
+    /** The part of {@link #count} that is included in its owner's counts. */
     int counted;
 
     // See BucketRanks.
@@ -47,13 +47,15 @@ final class BucketLine {
     private @Nullable QueueConsumer holder;
     private int heldByHolder;
 
-    /** Deliveries that were fetched, or claimed after a failover by another than the holder. */
+    /**
+     * The number of deliveries that were fetched, or were claimed after a failover by a consumer other than the holder.
+     */
     private int heldByOthers;
 
     /** The highest position handed out since the bucket last had no unsettled delivery. */
     private long heldUpTo = -1;
 
-    /** Since when its owner waits for its holder. */
+    /** When its owner began to wait for the holder to settle. */
     long waitingSinceMillis = QueueEntry.NEVER;
 
     /** Until then, the {@link LagBalancer} does not move it to a member that has no room for it. */
@@ -69,7 +71,7 @@ final class BucketLine {
 
     // Ready messages.
 
-    /** Without those of parked keys. */
+    /** The number of ready messages, without those of parked keys. */
     int count() {
         return shared.count() + resumedMessages;
     }
@@ -119,8 +121,9 @@ final class BucketLine {
     }
 
     /**
-     * The hand-over rule: a consumer gets a message only if no other has an unsettled delivery of this bucket. Nor does it get one
-     * that has come back before it has settled the rest: it would process that after later ones that it then returns.
+     * The hand-over rule: a consumer gets a message only if no other consumer has an unsettled delivery of this bucket.
+     * It gets a requeued message only after it has settled its other deliveries, since it would otherwise process that
+     * message after later ones.
      *
      * @param limit how many unsettled deliveries the bucket may have
      */

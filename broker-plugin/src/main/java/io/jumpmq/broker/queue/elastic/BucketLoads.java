@@ -107,7 +107,7 @@ final class BucketLoads {
         return pager.isIdle();
     }
 
-    // Asking. Nothing is loaded before start().
+    // Requests for loads. Nothing is loaded before start().
 
     /** A member has capacity, or has just taken a message. Loads for it if its oldest messages are paged out, or few are in memory. */
     void supply(ElasticMember member) {
@@ -227,7 +227,7 @@ final class BucketLoads {
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
             buckets.wake(start.getKey());
             if (start.getValue() >= reached) {
-                waiting.add(start.getKey()); // It got nothing, so it precedes those that did.
+                waiting.add(start.getKey()); // This member got no message, so it precedes those that did.
             }
         }
     }

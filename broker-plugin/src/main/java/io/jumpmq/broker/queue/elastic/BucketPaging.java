@@ -93,7 +93,7 @@ final class BucketPaging {
         return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());
     }
 
-    // Out.
+    // Paging out.
 
     /** Halves what is in memory if that exceeds {@link #keepBytes}. Members share the rest equally, as far as they need it. */
     void pageOut(long grantedBytes) {
@@ -175,8 +175,8 @@ final class BucketPaging {
         earliestExpiryMillis = UNKNOWN;
     }
 
-    // In. The caller places the line afterwards. A message that is not paged out is ignored: it was purged or claimed
-    // meanwhile.
+    // Returns a loaded message to its line, which the caller must then place. A message that is not paged out is
+    // ignored, because it was purged or claimed meanwhile.
 
     void pageIn(MessageLine line, LogListener.Stored stored) {
         if (!line.pagedOut.remove(stored.position())) {

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
 
 /** Finds the members of an elastic queue whose consumers limit its throughput, by comparing periodic samples. */
 public final class ConsumerReview {
-    /** A condition must hold in so many samples in a row, which a rolling restart or a short pause does not. */
+    /**
+     * A condition must hold in this many samples in a row, so that a rolling restart or a short pause causes no
+     * warning.
+     */
     private static final int SAMPLES = 5;
 
     /** A consumer that turns over all its deliveries more often between two samples is not waiting for a batch. */
@@ -35,7 +38,7 @@ public final class ConsumerReview {
         this.events = events;
     }
 
-    /** At most one of each kind. Any thread. */
+    /** The current warnings, at most one of each kind. Any thread may call it. */
     List<ConsumerWarning> warnings() {
         return warnings;
     }

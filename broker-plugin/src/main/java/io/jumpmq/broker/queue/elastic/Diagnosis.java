@@ -9,21 +9,23 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Draws the {@link Verdict} from a round of the {@link LagMeter}. */
+/** Derives the {@link Verdict} from a round of the {@link LagMeter}. */
 final class Diagnosis {
-    /** The needed consumers are busy for this share of their time. */
+    /** The number of needed consumers assumes that they are busy for this share of their time. */
     private static final double UTILISATION = 0.85;
 
-    /** They clear the backlog in so many tolerances. */
+    /** The needed consumers clear the backlog within this multiple of the lag tolerance. */
     private static final int DRAIN = 120;
 
-    /** A lag of fewer tolerances may be chance. */
+    /** A lag below this multiple of the tolerance may be chance. */
     private static final int LASTING = 3;
 
     /** A key is to blame from this share of its member's capacity. */
     private static final double HOT = 0.5;
 
-    /** A member that works on a single bucket waits for each round trip, and may seem so many times slower than it is. */
+    /**
+     * A member that works on a single bucket waits for each round trip, and may seem slower than it is by this factor.
+     */
     private static final double ROUND_TRIPS = 4;
 
     private final LagMeter.Round round;
@@ -130,7 +132,10 @@ final class Diagnosis {
         return line.demand.load() + 1_000 * line.demand.backlog() / (DRAIN * round.toleranceMillis());
     }
 
-    /** A bucket can keep only one consumer busy. Until a message was completed, the present consumers must do. */
+    /**
+     * A bucket can keep only one consumer busy. Until a message has been completed, the answer is the current number of
+     * consumers.
+     */
     private int neededConsumers() {
         double capacity = round.members().stream()
                 .filter(lag -> !lag.isStalled)

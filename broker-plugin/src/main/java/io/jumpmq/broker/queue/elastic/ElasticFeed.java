@@ -78,7 +78,7 @@ public final class ElasticFeed implements Feed {
         return limits;
     }
 
-    // The queue's oldest message.
+    // The methods that drop the queue's oldest message.
 
     @Override
     public void dropOverflow() {
@@ -109,7 +109,7 @@ public final class ElasticFeed implements Feed {
         deadLetters.die(ready.take(line), reason);
     }
 
-    /** In the past if only a load can tell; never while no load can start. */
+    /** The next expiry. It is in the past if only a load can tell, and never while no load can start. */
     private long nextExpiryMillis() {
         MessageLine oldest = buckets.oldest();
         if (oldest == null || gate.holds(oldest.headPosition())) {
@@ -258,7 +258,7 @@ public final class ElasticFeed implements Feed {
         buckets.place(line);
     }
 
-    /** See {@link BucketLine#hold}. A claim, too, takes the bucket to another consumer. */
+    /** See {@link BucketLine#hold}. A claim also takes the bucket to another consumer. */
     private boolean hold(BucketLine line, @Nullable QueueConsumer consumer, long position) {
         if (members.headers != null) {
             members.headers.wentTo(line.number, consumer);

@@ -22,18 +22,21 @@ public final class ElasticMembers implements Dispatcher {
     private static final Comparator<QueueConsumer> BY_PRIORITY =
             Comparator.comparingInt(QueueConsumer::priority).reversed();
 
-    /** The member that is least behind is sought again after so many questions, and one more for each member. */
+    /**
+     * The member that is least behind is searched again after this many uses of the cached result, plus one for each
+     * member.
+     */
     private static final int LEAST_BEHIND_REUSES = 16;
 
-    /** The members' counts of deliveries are halved after so many for each member. */
+    /** The members' counts of deliveries are halved after this many for each member. */
     private static final int FADE_DELIVERIES = 1_024;
 
-    /** The pool compares at most so many consumers for one delivery. The next delivery goes on with the others. */
+    /** The pool compares at most this many consumers for one delivery. The next delivery continues with the others. */
     private static final int MAX_COMPARED = 64;
 
     final Roster roster;
 
-    /** Null until a consumer asks for them. */
+    /** Null until a consumer asks for assignment headers. */
     @Nullable AssignmentHeaders headers;
 
     private final AssignmentNumbers numbers;
@@ -46,7 +49,7 @@ public final class ElasticMembers implements Dispatcher {
     /** The members that are present, the oldest first. Any thread may read it. */
     private volatile List<ElasticMember> present = List.of();
 
-    /** Those of them that have a consumer and own buckets. */
+    /** The present members that have a consumer and own buckets. */
     private List<ElasticMember> working = List.of();
 
     private @Nullable ElasticMember leastBehind;
@@ -260,7 +263,7 @@ public final class ElasticMembers implements Dispatcher {
         return leastBehind == null ? 0 : (long) leastBehind.lag() * working.size();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     List<ElasticMember> present() {
         return present;
     }

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 final class KeyLines {
     final Map<Long, KeyLine> byHash = new HashMap<>();
 
-    /** Those that are no longer parked, by the position of their oldest message. */
+    /** The lines that are no longer parked, by the position of their oldest message. */
     final TreeMap<Long, KeyLine> resumed = new TreeMap<>();
 
     int parkedMessages;

@@ -63,7 +63,10 @@ public final class KeyLookup {
         return ready.buckets.parked.byAge.headMap(position).values().stream().map(line -> line.hash);
     }
 
-    /** No other ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * A lower bound for the positions of ready messages of keys that are not parked; {@link Long#MAX_VALUE} if there
+     * are none.
+     */
     public long firstUnparkedPosition() {
         return ready.buckets.byAge.firstPosition();
     }

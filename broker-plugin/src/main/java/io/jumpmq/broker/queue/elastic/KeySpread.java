@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds each published message's bucket, samples the keys, and notices when one bucket gets nearly all. */
 public final class KeySpread {
-    /** So many messages are judged together. */
+    /** The number of messages in one window of the vote. */
     private static final int WINDOW = 1_000;
 
     /** A bucket with nine tenths of the messages leads the others by this much. */

@@ -30,7 +30,7 @@ final class LagBalancer {
     private static final double MIN_TARGET = 0.8;
     private static final double MAX_TARGET = 0.95;
 
-    /** A member gives buckets only if it is so far above the target level. */
+    /** A member gives buckets only if it is this far above the target level. */
     private static final double MARGIN = 0.05;
 
     /** A member takes buckets back until it has this share of the load of their owners. */
@@ -48,18 +48,18 @@ final class LagBalancer {
     /** The least ratio between two measurements that is not taken for noise. */
     private static final double CLEARLY = 1.25;
 
-    // In tolerances.
+    // The time in which a backlog should be cleared, as a multiple of the lag tolerance.
     private static final int DRAIN = 20;
     private static final int CALM_TO_TAKE = 2;
     private static final int CALM_TO_RECLAIM = 30;
     private static final int HEAVY_MOVE_INTERVAL = 300;
 
-    /** One round moves at most one in so many buckets, or {@link #MIN_BUDGET}. */
+    /** One round moves at most the number of buckets divided by this, or {@link #MIN_BUDGET} if that is more. */
     private static final int BUDGET_ONE_IN = 32;
 
     private static final int MIN_BUDGET = 8;
 
-    /** In one round, a member takes back at most one in so many buckets of an equal share. */
+    /** In one round, a member takes back at most an equal share of the buckets divided by this. */
     private static final int RECLAIM_ONE_IN = 100;
 
     /** A member, with the moves of this round. */
@@ -210,7 +210,10 @@ final class LagBalancer {
         }
     }
 
-    /** A key that is both hot and costly makes each owner seem slow. The interval keeps it from touring the members. */
+    /**
+     * A key that is both hot and costly makes each owner seem slow. The interval keeps it from moving from member to
+     * member.
+     */
     private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
         if (giver.heavyLevelWith(0) <= MAX_TARGET || moves.size() >= budget) {
             return;

@@ -20,7 +20,7 @@ public final class LagControl {
         this.members = members;
     }
 
-    /** As of the last round, without regard to stuck keys. Any thread. */
+    /** The verdict of the last round, without regard to stuck keys. Any thread may call it. */
     Verdict verdict() {
         return verdict;
     }

@@ -21,7 +21,7 @@ final class LagMeter {
 
     private static final long MIN_TOLERANCE_MILLIS = 1_000;
 
-    /** A member that keeps up seldom has so many messages in line. */
+    /** A member that keeps up seldom has this many messages waiting. */
     private static final int TOLERATED_MESSAGES = 25;
 
     /** For thread pools, whose messages take far longer than the time between two acknowledgements. */
@@ -29,12 +29,15 @@ final class LagMeter {
 
     private static final double SHORTEST_LATENCY_WINDOW_MILLIS = 300_000;
 
-    /** A member is slow if a message takes it so many times as long as the typical member, beyond the clock's error. */
+    /**
+     * A member is slow if it needs this many times as long for a message as the typical member, beyond the clock's
+     * error.
+     */
     private static final double SLOW = 1.5;
 
     private static final int CLOCK_MILLIS = 2;
 
-    // In tolerances.
+    // The period over which a member's pace is averaged, as a multiple of the tolerance.
     private static final int PACE_WINDOW = 30;
     private static final int RATE_WINDOW = 60;
     private static final int STALL = 5;

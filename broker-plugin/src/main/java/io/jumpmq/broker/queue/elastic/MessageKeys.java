@@ -21,7 +21,7 @@ public final class MessageKeys {
         return key == null || (key instanceof byte[] bytes && bytes.length == 0) ? "" : key;
     }
 
-    /** The key as operators give it: a number is its decimal text. */
+    /** The key as operators type it. A number becomes its decimal text. */
     public byte[] bytesOf(Message message) {
         return KeySource.bytes(keyOf(message));
     }

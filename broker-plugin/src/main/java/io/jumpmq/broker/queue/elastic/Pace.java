@@ -110,7 +110,7 @@ final class Pace {
         return latencyMillis / work;
     }
 
-    /** For how long the queue has waited for the member in vain. */
+    /** How long the queue has waited for the member without an acknowledgement. */
     long silentMillis() {
         return silentMillis;
     }

@@ -56,7 +56,7 @@ final class ParkedKeys {
         index(lines.byHash.computeIfAbsent(hash, unused -> new KeyLine(bucket, hash)), true);
     }
 
-    /** Resumes a parked key. Returns the bucket of a blocking key that has got its place, if there was one. */
+    /** Resumes a parked key. If a blocking key gets the free line, it returns that key's bucket. */
     @Nullable BucketLine unpark(BucketLine bucket, long hash) {
         if (blocking.containsKey(hash)) {
             unblock(hash);

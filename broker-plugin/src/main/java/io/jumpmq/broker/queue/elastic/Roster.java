@@ -83,7 +83,7 @@ public final class Roster {
                 reviewAtMillis = NOW;
             }
         } catch (RingFormatException e) {
-            // Order does not depend on the table: without it, keys only get other members.
+            // An unreadable table is ignored. Order does not depend on it, and keys only get other members.
         }
     }
 
@@ -105,7 +105,7 @@ public final class Roster {
     }
 
     /**
-     * The {@link LagBalancer} has decided. A review must follow before the members change.
+     * Records the moves that the {@link LagBalancer} has chosen. A review must follow before the members change.
      *
      * @param stalledMembers these get no buckets from members that leave
      */
@@ -127,12 +127,12 @@ public final class Roster {
         reviewAtMillis = NOW;
     }
 
-    /** When {@link #review} has something to do; {@link Long#MAX_VALUE}: never. */
+    /** The next time at which {@link #review} has work, or {@link Long#MAX_VALUE}. */
     public long nextDeadline() {
         return Math.min(reviewAtMillis, saveAtMillis);
     }
 
-    /** Does what is due. Returns whether members, consumers or settings may have changed. */
+    /** Applies the changes that are due. Returns whether members, consumers or settings may have changed. */
     public boolean review(long nowMillis) {
         boolean isDue = reviewAtMillis <= nowMillis;
         if (isDue) {

@@ -25,14 +25,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that died in a queue, as it is published to the dead-letter exchange: it does not expire a second time, and
- * its header {@code x-death} tells where, why and how often it died, the latest first. {@code x-first-death-*} and
- * {@code x-last-death-*} name the queue, reason and exchange of the first and of the latest death.
+ * A dead message as it is published to the dead-letter exchange. It has no TTL, and its header {@code x-death} records
+ * where, why and how often it died, the latest first. {@code x-first-death-*} and {@code x-last-death-*} name the
+ * queue, reason and exchange of the first and the latest death.
  *
- * <p>As RabbitMQ 3.10 (rabbit_dead_letter), but for the order of former deaths: that one turns it around each time.
+ * <p>This follows RabbitMQ 3.10 (rabbit_dead_letter), except that RabbitMQ reverses the order of earlier deaths each
+ * time.
  */
 public final class DeadLetter {
-    /** The broker's own header for how many deliveries from a quorum queue had failed: AMQP 1.0 counts on from there. No client sees it. */
+    /**
+     * An internal header with the number of failed deliveries from a quorum queue, from which AMQP 1.0 continues to
+     * count. No client sees it.
+     */
     public static final String FAILED_DELIVERIES = "x-death-delivery-count";
 
     /**
@@ -111,12 +115,12 @@ public final class DeadLetter {
     }
 
     /**
-     * Makes a dead letter.
+     * Creates a dead letter.
      *
-     * @param queue where it died
+     * @param queue the queue in which the message died
      * @param exchange the dead-letter exchange
-     * @param routingKey what it is published with; null: what it was published with, its CC header included
-     * @param failures how many of its deliveries from a quorum queue failed; else 0
+     * @param routingKey the new routing key; null to keep the original keys, including the CC header
+     * @param failures the number of failed deliveries from a quorum queue; otherwise 0
      */
     public static DeadLetter of(
             Message dead,
@@ -151,14 +155,14 @@ public final class DeadLetter {
         return new DeadLetter(new Message(exchange, key, header, dead.body()), path);
     }
 
-    /** What is published. */
+    /** The message to publish. */
     public Message message() {
         return message;
     }
 
     /**
-     * Whether it must not go to a queue, because it has been there and came back without a consumer's doing, and would
-     * again for ever.
+     * Whether routing it to this queue would close an endless cycle: it has died there before, and no consumer has
+     * rejected it since.
      */
     public boolean closesCycle(String queue) {
         return path.contains(queue);
@@ -200,8 +204,8 @@ public final class DeadLetter {
     }
 
     /**
-     * Former deaths as RabbitMQ counts them: those of one queue and reason are one, the first of them, and one that does not
-     * tell its count has as many as there were. Only others than brokers write such.
+     * Merges earlier deaths as RabbitMQ does. Entries with the same queue and reason become the first of them, and one
+     * without a count gets their number. Only clients write such entries.
      */
     private static List<Object> folded(List<FieldTable.Item> former) {
         Map<List<@Nullable String>, Integer> times = new HashMap<>();
@@ -216,7 +220,8 @@ public final class DeadLetter {
                 deaths.add(item);
                 continue;
             }
-            Integer count = times.remove(kind(death)); // Null: the first of its kind stands for this one.
+            Integer count = times.remove(
+                    kind(death)); // Null means that an earlier entry of this kind already stands for this one.
             if (count != null) {
                 deaths.add(death.get(COUNT) == null ? death.with(Map.of(COUNT, count.longValue())) : death);
             }
@@ -230,8 +235,8 @@ public final class DeadLetter {
     }
 
     /**
-     * Puts a death in front of the former ones; if it died in the same queue for the same reason before, that death is
-     * counted once more and comes to the front instead.
+     * Adds a death in front of the earlier ones. If the message has died in the same queue for the same reason before,
+     * that entry's count is raised and it moves to the front instead.
      */
     private static List<Object> add(FieldTable death, List<Object> former) {
         List<Object> deaths = new ArrayList<>(former);

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * Otherwise it leaves the counts when it is sent, and returns to them if it has to wait for its target.
  */
 public final class DeadLettering {
-    /** For {@code at-least-once}; as many as in RabbitMQ. */
+    /** The limit for {@code at-least-once}, which is the same as in RabbitMQ. */
     public static final int MAX_IN_FLIGHT = 32;
 
     /** The memory that the log's index needs in addition for a dead message. */
@@ -36,7 +36,7 @@ public final class DeadLettering {
     private final Forwarding forwarding;
     private final Consumer<QueueEntry> onDeath;
 
-    /** Those that wait for credit, and those that count while they are forwarded. */
+    /** The dead letters that wait for credit, and those that still count while they are forwarded. */
     private final Sum total;
 
     private final PagedSequence waiting;
@@ -80,7 +80,10 @@ public final class DeadLettering {
         return (long) waiting.pagedOutCount() * INDEX_BYTES;
     }
 
-    /** Whether dead letters wait for credit, or so many for their targets that their index fills the queue's memory. */
+    /**
+     * Whether dead letters wait for credit, or so many wait for their targets that their index fills the queue's
+     * memory.
+     */
     public boolean isBehind() {
         return !waiting.isEmpty() || forwarding.indexBytes() > output.keepBytes();
     }
@@ -160,7 +163,7 @@ public final class DeadLettering {
         waiting.pageOut(keepBytes);
     }
 
-    /** The log has these dead messages from before the queue began. */
+    /** Adds the dead messages that the log had before the queue started. */
     public void recover(List<LogListener.Died> recovered) {
         recovered.forEach(dead ->
                 waiting.recover(dead.position(), dead.position(), new LogListener.Group(0, 1, dead.bodyBytes())));
@@ -172,7 +175,10 @@ public final class DeadLettering {
         send();
     }
 
-    /** The queue is about to be deleted: sends what waits in memory without credit, if nothing else would keep it. */
+    /**
+     * Before the queue is deleted, sends the dead letters in memory without waiting for credit, if they would otherwise
+     * be lost.
+     */
     public void flush() {
         while (!atLeastOnce && waiting.head() != null) {
             send(waiting.take());

@@ -28,10 +28,10 @@ final class ForwardedMessage {
     /** The targets that have it, or will get it. */
     List<ForwardOutput.Target> targets;
 
-    /** How many of them are not done. */
+    /** The number of targets that are not done. */
     int open;
 
-    /** Those that are done, and not yet in its {@link ForwardReceipts}; null if there are none. */
+    /** The targets that are done, but not yet recorded in its {@link ForwardReceipts}; null if there are none. */
     @Nullable List<ForwardOutput.Target> unrecorded;
 
     /** How many targets have a copy in flight. */

@@ -95,7 +95,7 @@ public final class Forwarding {
         return (long) paging.pager.count() * pagedOutBytes;
     }
 
-    /** When {@link #retry} has something to do. */
+    /** The next time at which {@link #retry} has work. */
     public long retryAtMillis() {
         return paused.isEmpty() ? QueueEntry.NEVER : paused.element().retryAtMillis;
     }

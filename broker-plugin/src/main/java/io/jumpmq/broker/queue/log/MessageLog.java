@@ -6,23 +6,23 @@ import io.jumpmq.broker.queue.stored.LogListener.Loaded;
 import io.jumpmq.broker.queue.stored.Priorities;
 
 /**
- * Where one queue keeps messages outside its memory: persistent ones, and others when memory is short. Called
- * on the queue's loop, never waits for a disk, and answers later through a {@code LogListener}. Entries are known by their
- * positions.
+ * Stores one queue's messages: persistent ones always, and others when memory is short. Entries are identified by their
+ * positions. It is called on the queue's loop, never blocks on the disk, and answers later through a {@code
+ * LogListener}.
  */
 public interface MessageLog {
     /**
-     * Appends an entry. Persistent entries come in the order of their positions.
+     * Appends an entry. Persistent entries must come in the order of their positions.
      *
-     * @param persistent whether it has to be there after a restart
-     * @return whether there is nothing to wait for; if not, {@code LogListener.durable} tells when it is durable
+     * @param persistent whether it must survive a restart
+     * @return true if there is nothing to wait for; otherwise {@code LogListener.durable} reports when it is durable
      */
     boolean append(QueueEntry entry, boolean persistent);
 
     /** Stops referring to the entries that were appended, so that they may release their bodies. */
     default void detachEntries() {}
 
-    /** The entry need not come back: it was acknowledged, purged, dropped or safely dead-lettered. */
+    /** Deletes an entry that was acknowledged, purged, dropped or safely dead-lettered. */
     void delete(long position);
 
     /** As {@link #delete}, for all from {@code first} to {@code last}. */
@@ -31,24 +31,24 @@ public interface MessageLog {
     /** Records a requeue. Called only if the queue has a delivery limit. */
     void returned(QueueEntry entry);
 
-    /** An entry says something else before its body than when it was appended. */
+    /** Records that an entry's header has changed since it was appended. */
     void annotated(QueueEntry entry, boolean persistent);
 
-    /** An entry died and is kept until its dead letter is safe, after a restart, too. */
+    /** Records that an entry has died. It is kept, across restarts too, until its dead letter is safe. */
     void died(QueueEntry entry, DeathReason reason);
 
     /** The queue was deleted, and everything that it had appended is deleted with it. */
     void deleteQueue();
 
-    /** Whether entries can be loaded again, so that the queue may forget what they hold. */
+    /** Whether entries can be loaded again, so that the queue may page them out. */
     boolean loads();
 
     /**
-     * Loads entries that were appended and not deleted, in their order from a position on; at least one if there is any.
-     * {@code LogListener.loaded} brings them.
+     * Loads live entries in order, starting at a position, and at least one if there is any. They arrive through {@code
+     * LogListener.loaded}.
      *
-     * @param priorities which of them; the others are skipped
-     * @param ticket given back with them
+     * @param priorities the priorities to load; others are skipped
+     * @param ticket returned with the entries
      */
     void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
 

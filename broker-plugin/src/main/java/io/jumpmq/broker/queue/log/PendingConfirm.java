@@ -2,9 +2,12 @@ package io.jumpmq.broker.queue.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** A publisher that waits for the log. Once it is answered it keeps no message in memory, however long those before it wait. */
+/**
+ * A publisher confirm that waits for the log. Once it is answered it keeps no message in memory, however long earlier
+ * confirms wait.
+ */
 public final class PendingConfirm {
-    /** The position of one that is answered. */
+    /** The position of a confirm that has been answered. */
     public static final long NOTHING = -1;
 
     private long position;
@@ -15,12 +18,12 @@ public final class PendingConfirm {
         this.ticket = ticket;
     }
 
-    /** Up to where the log has to be durable. */
+    /** The position up to which the log must be durable. */
     public long position() {
         return position;
     }
 
-    /** {@code Publication.unconfirmed}. */
+    /** See {@code Publication.unconfirmed}. */
     int unconfirmed() {
         return ticket == null ? 0 : ticket.unconfirmed();
     }
@@ -29,7 +32,7 @@ public final class PendingConfirm {
         return ticket != null;
     }
 
-    /** Answers that the outcome is unknown, if it has not answered. */
+    /** Answers that the outcome is unknown, unless it has already answered. */
     public void abandon() {
         if (ticket != null) {
             ticket.abandoned();
@@ -37,7 +40,7 @@ public final class PendingConfirm {
         }
     }
 
-    /** Answers, if it has not. */
+    /** Confirms the publish, unless it has already answered. */
     public void accept() {
         PublishTicket waiting = ticket;
         ticket = null;

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue's answer to one publish. The queue calls exactly one method, once, on its loop. */
 public interface PublishTicket {
-    /** The queue has taken over: the message is stored if it has to be, or has left it for good. */
+    /** The queue has accepted the message: it is stored if it must be, or has already been consumed. */
     void accepted();
 
     /** The queue is full and refuses new messages. */
@@ -13,12 +13,12 @@ public interface PublishTicket {
     /** The queue stopped leading before the message was safe. Its successor may or may not have it. */
     void abandoned();
 
-    /** {@code Publication.unconfirmed}. */
+    /** See {@code Publication.unconfirmed}. */
     default int unconfirmed() {
         return 0;
     }
 
-    /** {@code Publication.retriesRefusal}. */
+    /** See {@code Publication.retriesRefusal}. */
     default boolean retriesRefusal() {
         return false;
     }

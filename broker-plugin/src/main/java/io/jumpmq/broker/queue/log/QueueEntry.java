@@ -10,13 +10,12 @@ import io.jumpmq.broker.queue.stored.Stamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One message in one queue, for the queue's loop alone; other loops see it as {@link Delivery deliveries}.
+ * One message in one queue. Only the queue's loop uses it, and other loops see it as {@link Delivery deliveries}.
  *
- * <p>There is one of these for each message that a queue has in memory: 56 bytes, fields in this order for their reason
- * only.
+ * <p>Each message in memory has one instance of 56 bytes, so every added field is costly.
  */
 public class QueueEntry {
-    /** For {@link #expiresAtMillis}: never. */
+    /** The value of {@link #expiresAtMillis} for a message that does not expire. */
     public static final long NEVER = Long.MAX_VALUE;
 
     /** The launcher's region size for the G1 collector. An array above half of it takes whole regions. */
@@ -55,7 +54,7 @@ public class QueueEntry {
         this.priority = (byte) priority;
     }
 
-    /** An entry that is larger only if it has a stamp. */
+    /** Creates an entry. Only one with a stamp takes the extra memory for it. */
     public static QueueEntry of(
             Message message, long position, long expiresAtMillis, int priority, @Nullable Stamp stamp) {
         return stamp == null
@@ -96,7 +95,7 @@ public class QueueEntry {
         return message;
     }
 
-    /** Has it say something else before its body. */
+    /** Replaces the message's header. */
     public void annotate(MessageHeader header) {
         message = message.with(header);
         annotated = true;
@@ -107,7 +106,7 @@ public class QueueEntry {
         return message.hasBody();
     }
 
-    /** The log must have the message. */
+    /** Releases the body. The log must have the message. */
     public void releaseBody() {
         message = message.withoutBody();
     }
@@ -132,7 +131,7 @@ public class QueueEntry {
         return expiresAtMillis;
     }
 
-    /** Has it expire no earlier than at this time. */
+    /** Postpones the expiry to at least this time. */
     public void postponeExpiry(long millis) {
         expiresAtMillis = Math.max(expiresAtMillis, millis);
     }
@@ -147,7 +146,7 @@ public class QueueEntry {
         return acquiredCount != 0;
     }
 
-    /** An earlier leader, or this one before a crash, may have delivered it. */
+    /** Notes that an earlier leader, or this one before a crash, may have delivered it. */
     public void markPossiblyAcquired() {
         acquiredCount = redelivered() ? acquiredCount : Delivery.POSSIBLY_ACQUIRED;
     }

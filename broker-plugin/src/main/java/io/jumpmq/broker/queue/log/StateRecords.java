@@ -15,8 +15,6 @@ import java.util.function.LongSupplier;
 /**
  * A queue's own state, as entries of its log. Each record takes the next position, so it is written, replicated, copied
  * and healed in order with the messages, and {@link MessageLog#whenSafe} covers it. Loads skip it.
- *
- * <p>While the cluster has a node that cannot read these records, none is written and state lives only in memory.
  */
 public final class StateRecords {
     private static final byte[] EMPTY = {};

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the {@linkplain WriteBehindLog logs} of one loop share that hold messages back: what is known of the disk, a bound for
- * memory, and one timer. Belongs to the loop. Times are those of {@link Loop#nanoTime}.
+ * The state that the {@linkplain WriteBehindLog write-behind logs} of one loop share: the measured speed of the disk, a
+ * memory limit and one timer. It belongs to the loop. Times come from {@link Loop#nanoTime}.
  */
 public final class WriteBehind {
-    /** A small message is held back for at most this long, and a tick. */
+    /** A small message is held back for at most this long, plus one tick. */
     static final long MAX_HOLD_NANOS = MILLISECONDS.toNanos(40);
 
     public static final long TICK_MILLIS = 5;
@@ -22,10 +22,12 @@ public final class WriteBehind {
     private static final long MAX_BYTES = 32 << 20;
     private static final int MEMORY_DIVISOR = 16;
 
-    /** A disk that is spared everything tells nothing of its speed: it gets a message so often. */
+    /** The disk's speed cannot be measured while nothing is written, so it gets a message at least this often. */
     static final long DISK_SAMPLE_NANOS = MILLISECONDS.toNanos(250);
 
-    /** Who may wait so long for each message that he has under way can still publish 40,000 a second (Little's law). */
+    /**
+     * A publisher that waits this long for each unconfirmed message can still publish 40,000 a second (Little's law).
+     */
     private static final long NANOS_PER_UNCONFIRMED = MICROSECONDS.toNanos(25);
 
     /** The same for large messages: their publisher can still send 250 MB a second. */
@@ -36,7 +38,7 @@ public final class WriteBehind {
 
     private static final long MAX_LARGE_HOLD_NANOS = MILLISECONDS.toNanos(100);
 
-    /** The newest sample is one part in so many of the mean. */
+    /** The newest sample has a weight of one over this in the moving average. */
     private static final int SMOOTHING = 4;
 
     private final Loop loop;
@@ -61,18 +63,22 @@ public final class WriteBehind {
         return loop.nanoTime();
     }
 
-    /** How long consumers may take on average if a publisher with so many unconfirmed messages is to wait for them. */
+    /**
+     * How long consumers may take on average, if a publisher with this many unconfirmed messages is to wait for them.
+     */
     long patienceNanos(int unconfirmed, int bytes) {
         long each = Math.max(NANOS_PER_UNCONFIRMED, bytes * NANOS_PER_UNCONFIRMED_BYTE);
         return Math.min(maxHoldNanos(bytes) / 2, 2 * diskNanos + unconfirmed * each);
     }
 
-    /** A message of this size that stays so long shows that consumers have stalled. */
+    /** If a message of this size stays this long, its consumers have stalled. */
     static long maxHoldNanos(int bytes) {
         return bytes < LARGE_BYTES ? MAX_HOLD_NANOS : MAX_LARGE_HOLD_NANOS;
     }
 
-    /** Whether so many bytes more may be held back; if so, they count until they are {@linkplain #release released}. */
+    /**
+     * Whether this many more bytes may be held back. If so, they count until they are {@linkplain #release released}.
+     */
     boolean reserve(int bytes, long now) {
         boolean may = heldBytes + bytes <= maxBytes && now - writtenAt < DISK_SAMPLE_NANOS;
         if (may) {
@@ -85,17 +91,17 @@ public final class WriteBehind {
         heldBytes -= bytes;
     }
 
-    /** A message goes to the disk, and is timed. */
+    /** Notes that a timed write to the disk has started. */
     void writing(long now) {
         writtenAt = now;
     }
 
-    /** It took so long to be durable. */
+    /** Records how long the timed write took to become durable. */
     void written(long nanos) {
         diskNanos += (Math.min(nanos, MAX_HOLD_NANOS) - diskNanos) / SMOOTHING;
     }
 
-    /** Has a log {@linkplain WriteBehindLog#tick tick} until it holds nothing. */
+    /** Calls a log's {@linkplain WriteBehindLog#tick tick} regularly until it holds no message. */
     void watch(WriteBehindLog log) {
         if (watched.isEmpty()) {
             loop.schedule(this::tick, TICK_MILLIS);

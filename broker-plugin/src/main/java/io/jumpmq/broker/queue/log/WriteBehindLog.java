@@ -7,15 +7,16 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import java.util.ArrayDeque;
 
 /**
- * Holds a queue's persistent messages back from its log for a moment, as long as its consumers are about as quick as the disk: what
- * is acknowledged meanwhile is neither written nor deleted. Nothing is confirmed while it is held back, and only that is held back
- * whose publisher waits for a confirm, and so knows what to send again after a crash.
+ * Delays the writing of a queue's persistent messages briefly, while its consumers are about as fast as the disk. A
+ * message that is acknowledged meanwhile is neither written nor deleted. A message is not confirmed while it is held
+ * back. Only messages whose publisher waits for a confirm are held back, because that publisher knows what to send
+ * again after a crash.
  *
- * <p>Any other call that concerns messages has the log get what is held back first. Belongs to the queue's loop. Reasons and figures:
- * {@code docs/decisions/0004-confirms.md}.
+ * <p>Any other call about messages first writes those that are held back. It belongs to the queue's loop. Reasons and
+ * figures: {@code docs/decisions/0004-confirms.md}.
  */
 public final class WriteBehindLog implements MessageLog {
-    /** The newest sample is one part in so many of the mean. */
+    /** The newest sample has a weight of one over this in the moving average. */
     private static final int SMOOTHING = 16;
 
     private static final long NONE = -1;
@@ -23,7 +24,10 @@ public final class WriteBehindLog implements MessageLog {
     private final MessageLog log;
     private final WriteBehind shared;
 
-    /** By position, behind all that the log has. The first is still wanted, others may be gone. */
+    /**
+     * The held messages by position, after all that the log has. The first is still needed, but later ones may have
+     * been consumed.
+     */
     private final ArrayDeque<Held> held = new ArrayDeque<>(0);
 
     private final Probe untilGone = new Probe();
@@ -32,7 +36,7 @@ public final class WriteBehindLog implements MessageLog {
     /** How long messages stay in the queue, on average. */
     private long stayNanos = NONE;
 
-    /** Consumers have stalled if the timed message stays so long. */
+    /** Consumers have stalled if the timed message stays this long. */
     private long stallNanos;
 
     private boolean isWatched;
@@ -61,9 +65,9 @@ public final class WriteBehindLog implements MessageLog {
     }
 
     /**
-     * Stands before a log.
+     * Wraps a log.
      *
-     * @param shared that of the queue's loop
+     * @param shared the shared state of the queue's loop
      */
     public WriteBehindLog(MessageLog log, WriteBehind shared) {
         this.log = log;
@@ -101,7 +105,7 @@ public final class WriteBehindLog implements MessageLog {
         }
     }
 
-    /** Consumers that stall are given up at once, and win their credit back by degrees. */
+    /** Updates the average stay. A stall raises it at once, and it falls again only gradually. */
     private void stayed(long nanos) {
         if (stayNanos == NONE || nanos >= stallNanos) {
             stayNanos = Math.min(nanos, stallNanos);
@@ -138,7 +142,7 @@ public final class WriteBehindLog implements MessageLog {
         }
     }
 
-    /** Has all written if one is due, for that takes one flush as well. Returns whether it still holds any. */
+    /** Writes all held messages if one is due, since that costs no more flushes. Returns whether it still holds any. */
     boolean tick(long now) {
         for (Held message : held) {
             if (message.entry.logged() && now - message.dueAt >= 0) {
@@ -156,7 +160,7 @@ public final class WriteBehindLog implements MessageLog {
         caughtUp();
     }
 
-    /** The log, once it has all that was held back and is still wanted. */
+    /** Writes the held messages that are still needed, and returns the log. */
     private MessageLog caughtUp() {
         while (!held.isEmpty()) {
             Held first = held.remove();
@@ -215,7 +219,7 @@ public final class WriteBehindLog implements MessageLog {
 
     @Override
     public void saveTable(byte[] table) {
-        log.saveTable(table); // It does not depend on any message.
+        log.saveTable(table); // The table does not depend on any message.
     }
 
     @Override

@@ -22,13 +22,16 @@ public final class ConfirmWindow {
     private static final byte NACKED = 2;
     private static final byte TOLD = 3;
 
-    /** State by sequence number modulo its length, which is a power of two; all numbers not in the window are OPEN. */
+    /**
+     * The states, indexed by sequence number modulo the array's length, which is a power of two. Slots outside the
+     * window are OPEN.
+     */
     private byte[] states = new byte[16];
 
     private long oldest = 1;
     private long next = 1;
 
-    /** Settled, not yet sent and beyond an open number, in the order of arrival. */
+    /** The settled numbers beyond an open one that have not been sent yet, in the order of arrival. */
     private long[] early = new long[8];
 
     private int earlyCount;

@@ -1,9 +1,9 @@
 package io.jumpmq.broker.queue.port;
 
-/** What became of a request to consume. */
+/** The result of a request to consume. */
 public enum ConsumeOutcome {
     ACCEPTED,
-    /** Another consumer has the queue for itself, or this one wants what it cannot have for itself. */
+    /** Another consumer is exclusive, or this one asks for exclusive use while others exist. */
     EXCLUSIVE_USE,
     /** The queue was deleted before the request arrived. */
     QUEUE_DELETED,

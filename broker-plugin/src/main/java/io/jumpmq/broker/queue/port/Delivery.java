@@ -6,15 +6,15 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One delivery of a message, as an immutable value. Its queue knows it by position and attempt, so that an answer to an
- * attempt that was taken back means nothing to it.
+ * One delivery of a message, as an immutable value. Its queue identifies it by position and attempt, and so ignores the
+ * settlement of an attempt that it has taken back.
  *
  * @param position its place among all messages of its queue, in the order of publishing
- * @param attempt another one each time that the queue hands a message out and waits for an answer; 0: it does not wait
- * @param acquiredCount how often it was delivered before and came back, as far as its queue remembers; or {@link
- *     #POSSIBLY_ACQUIRED}
- * @param deliveryCount how often of these that was a failure
- * @param bucket its bucket in an elastic queue; else {@link #NO_BUCKET}
+ * @param attempt differs for each delivery that needs a settlement; 0 if it needs none
+ * @param acquiredCount how often the message was delivered and requeued before, as far as its queue remembers; or
+ *     {@link #POSSIBLY_ACQUIRED}
+ * @param deliveryCount how many of those deliveries failed
+ * @param bucket its bucket in an elastic queue; otherwise {@link #NO_BUCKET}
  */
 public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount, int bucket) {
     /** It may have been delivered before a crash or a failover. That marks it as redelivered, and counts nothing. */
@@ -43,7 +43,10 @@ public record Delivery(Message message, long position, int attempt, int acquired
         return Math.max(acquiredCount, deliveryCount);
     }
 
-    /** What is kept of it until it is settled. Only its queue decides how long the body stays in memory. */
+    /**
+     * The copy that a channel keeps until the delivery is settled. Only the queue decides how long the body stays in
+     * memory.
+     */
     public Delivery withoutBody() {
         return message.hasReleasableBody() ? with(message.withoutBody()) : this;
     }

@@ -5,10 +5,10 @@ import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of a get.
+ * The result of a get.
  *
- * @param delivery null: nothing was there
- * @param left how many messages are ready still
+ * @param delivery null if no message was ready
+ * @param left the number of messages that are still ready
  */
 public record Fetched(@Nullable Delivery delivery, int left) {
     /** Unacknowledged deliveries leave no memory for the next message. */

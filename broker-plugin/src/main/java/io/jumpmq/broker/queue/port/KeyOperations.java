@@ -8,12 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators see of a queue's keys and do to them, while consumers run. From any loop of the leader's node.
+ * The operations by which operators inspect and control a queue's keys while consumers run. Any loop of the leader's
+ * node may call them.
  *
  * <p>In a plain queue the key is the routing key, and it finds only failing messages and an unacknowledged head.
  */
 public interface KeyOperations {
-    /** In place of a position: whichever message is the key's first. */
+    /** Stands for the position of whichever message is the key's first. */
     long ANY_POSITION = -1;
 
     /** A key counts as stuck once a delivery has been unacknowledged for this long. */

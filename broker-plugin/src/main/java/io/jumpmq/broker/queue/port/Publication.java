@@ -6,13 +6,13 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.WriteBehindLog;
 
 /**
- * A message on its way to one or several queues whose publisher waits for their answers. Made, counted and settled on
- * the publisher's loop; the queues answer from theirs.
+ * A message in flight to one or several queues, whose publisher waits for their answers. It is created, counted and
+ * settled on the publisher's loop, and the queues answer from their own loops.
  */
 public final class Publication {
     /** Called on the publisher's loop when the last queue has answered. */
     public interface Settlement {
-        /** What became of it in all queues: the worst of their answers. */
+        /** Receives the worst of the queues' answers. */
         void settled(Publication publication, PublishOutcome outcome);
     }
 
@@ -37,15 +37,15 @@ public final class Publication {
     private PublishOutcome worst = PublishOutcome.ACCEPTED;
 
     /**
-     * A publication to {@code queues} queues.
+     * Creates a publication for {@code queues} queues.
      *
-     * @param sequenceNumber the publisher's own mark; nothing here looks at it
+     * @param sequenceNumber the publisher's own number, which this class does not interpret
      */
     public Publication(Message message, long sequenceNumber, int queues, Loop publisherLoop, Settlement settlement) {
         this(message, sequenceNumber, 0, queues, publisherLoop, settlement);
     }
 
-    /** One whose publisher has so many {@linkplain #unconfirmed unconfirmed}. */
+    /** Creates a publication whose publisher has this many {@linkplain #unconfirmed unconfirmed} messages. */
     public Publication(
             Message message,
             long sequenceNumber,

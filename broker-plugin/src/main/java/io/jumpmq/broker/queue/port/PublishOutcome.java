@@ -3,11 +3,11 @@ package io.jumpmq.broker.queue.port;
 import io.jumpmq.metrics.DropReason;
 import org.jspecify.annotations.Nullable;
 
-/** What became of a message that was published, the best first. */
+/** The result of a publish. The constants are ordered from best to worst. */
 public enum PublishOutcome {
-    /** It has no queue. Only a publication that was made without queues gets this. */
+    /** The message was routed to no queue. Only a publication without queues gets this. */
     UNROUTABLE,
-    /** It is stored if it has to be. */
+    /** The queue has the message, and has stored it if it must. */
     ACCEPTED,
     /** A queue was deleted after the message was routed to it, and does not have the message. */
     DELETED,
