@@ -2,7 +2,10 @@ package io.jumpmq.config;
 
 import java.util.List;
 
-/** The cluster settings. A node that has no cluster port, peers or discovery setting runs standalone. */
+/**
+ * The cluster settings. A node runs standalone unless it has a cluster port, a cluster secret, inter-node TLS or peers
+ * to join.
+ */
 public final class ClusterOptions {
     public static final Option<Address> PORT = new Option<>(
             "cluster.port",

@@ -36,12 +36,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What our codec writes RabbitMQ's Java client reads, and the other way round: two codecs that share no line. */
+/** JumpMQ's codec and that of RabbitMQ's Java client, which share no code, read each other's output. */
 class ClientCodecTest {
     private static final long SEED = 20_240_817;
     private static final int FRAME_MAX = 131_072;
 
-    /** Fields that the client calls otherwise. */
+    /** The fields that have another name in the client. */
     private static final Map<String, String> CLIENT_NAMES =
             Map.of("failedClassId", "classId", "failedMethodId", "methodId");
 
@@ -115,7 +115,7 @@ class ClientCodecTest {
     }
 
     @Test
-    void aContentOfAnySizeIsPutTogetherByTheClient() throws Exception {
+    void theClientReassemblesAContentOfAnySize() throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         int max = 4_096 - FrameReader.OVERHEAD;
         for (int size : new int[] {0, 1, max - 1, max, max + 1, 2 * max, 2 * max + 1, 100_000}) {
@@ -202,8 +202,8 @@ class ClientCodecTest {
                 : value;
     }
 
-    /** A value as neither codec has it, so that both can be compared. */
-    @SuppressWarnings("JavaUtilDate") // That is what the client has.
+    /** Converts a value to a neutral form, so that the results of both codecs can be compared. */
+    @SuppressWarnings("JavaUtilDate") // The client uses Date.
     static @Nullable Object plain(@Nullable Object value) {
         if (value instanceof Byte || value instanceof Short || value instanceof Integer) {
             return ((Number) value).longValue();
@@ -260,7 +260,7 @@ class ClientCodecTest {
         return FieldTable.read(Unpooled.wrappedBuffer(new RandomTable(random).encoded()));
     }
 
-    /** From empty to the longest that a short string holds, in characters of one to four octets. */
+    /** A random short string of any allowed length, with characters of one to four octets. */
     private static String anyText(SplittableRandom random) {
         String[] characters = {"a", "é", "€", "😀"};
         StringBuilder text = new StringBuilder();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is written is read again, and what is not well formed is refused as the protocol says, whatever it is. */
+/** Encoded values decode unchanged, and any malformed input is refused with a protocol error. */
 class CodecTest {
     static Stream<Class<?>> methods() {
         return Arrays.stream(Method.class.getPermittedSubclasses());
@@ -87,7 +87,7 @@ class CodecTest {
     }
 
     @Test
-    void everyTypeOfValueGoesThereAndBack() {
+    void everyValueTypeRoundTrips() {
         Map<String, @Nullable Object> entries = new LinkedHashMap<>();
         entries.put("bool", true);
         entries.put("byte", (byte) -3);
@@ -117,7 +117,7 @@ class CodecTest {
     }
 
     @Test
-    void whatIsNotChangedLeavesOctetForOctet() {
+    void unchangedEntriesKeepTheirExactBytes() {
         SplittableRandom random = new SplittableRandom(4);
         for (int i = 0; i < 2_000; i++) {
             FieldTable table = FieldTable.read(Unpooled.wrappedBuffer(new RandomTable(random).encoded()));
@@ -160,7 +160,7 @@ class CodecTest {
     }
 
     @Test
-    void nestingHasAnEnd() {
+    void nestingDepthIsLimited() {
         FieldTable table = FieldTable.of(Map.of("x", 1));
         List<FieldTable> deep = new ArrayList<>();
         assertThatThrownBy(() -> {
@@ -176,7 +176,7 @@ class CodecTest {
     }
 
     @Test
-    void propertiesGoThereAndBack() {
+    void propertiesRoundTrip() {
         SplittableRandom random = new SplittableRandom(3);
         for (int i = 0; i < 2_000; i++) {
             MessageProperties properties = new MessageProperties(
@@ -204,7 +204,7 @@ class CodecTest {
     }
 
     @Test
-    void framesAreFoundHoweverTheyAreCut() {
+    void framesAreFoundHoweverTheInputIsSplit() {
         ByteBuf whole = Unpooled.buffer();
         FrameWriter.method(whole, 3, new Method.QueueDeclareOk("q", 1, 2));
         FrameWriter.heartbeat(whole);
@@ -242,24 +242,24 @@ class CodecTest {
     }
 
     @Test
-    void replyTextsAreCutToWhatAShortStringHolds() {
+    void replyTextsAreTruncatedToFitAShortString() {
         assertThat(ReplyCode.NOT_FOUND.text("no queue")).isEqualTo("NOT_FOUND - no queue");
         String cut = ReplyCode.NOT_FOUND.text("é".repeat(300));
         assertThat(cut.getBytes(UTF_8)).hasSizeBetween(253, 255);
     }
 
     @Test
-    void nothingButProtocolErrorsComesOutOfGarbage() throws Exception {
+    void corruptedFramesCauseOnlyProtocolErrors() throws Exception {
         mutate(5, 300_000);
     }
 
     @Test
     @Tag("long")
-    void nothingButProtocolErrorsComesOutOfMuchGarbage() throws Exception {
+    void corruptedFramesCauseOnlyProtocolErrorsInALongRun() throws Exception {
         mutate(6, 20_000_000);
     }
 
-    /** Frames with some bytes changed, through the reader and whatever it finds through the decoders. */
+    /** Passes corrupted frames through the frame reader, and each frame that it finds through the decoders. */
     private static void mutate(long seed, int rounds) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         List<Class<?>> types = methods().toList();

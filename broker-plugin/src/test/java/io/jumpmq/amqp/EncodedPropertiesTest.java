@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EncodedPropertiesTest {
     private static final FieldTable HEADERS = FieldTable.of(Map.of("h", "x".repeat(0x01_01_01)));
 
-    /** All of them. */
+    /** A message with every property set. */
     private static final MessageProperties CROWD = new MessageProperties(
             "text/plain", "", HEADERS, 2, 7, "c".repeat(255), "reply", "0", "id", -1L, "t", "u", "a", "k");
 
@@ -26,7 +26,7 @@ class EncodedPropertiesTest {
     }
 
     @Test
-    void nothingIsFoundWhereNothingIs() {
+    void absentPropertiesAreNotFound() {
         assertThat(EncodedProperties.persistent(NONE)).isFalse();
         assertThat(EncodedProperties.priority(NONE)).isZero();
         assertThat(EncodedProperties.expirationMillis(NONE)).isEqualTo(Long.MAX_VALUE);
@@ -35,7 +35,7 @@ class EncodedPropertiesTest {
     }
 
     @Test
-    void eachIsFoundAlone() {
+    void eachPropertyIsFoundWhenItIsTheOnlyOne() {
         assertThat(EncodedProperties.persistent(alone(2, null, null))).isTrue();
         assertThat(EncodedProperties.persistent(alone(1, null, null))).isFalse();
         assertThat(EncodedProperties.priority(alone(null, 255, null))).isEqualTo(255);
@@ -44,7 +44,7 @@ class EncodedPropertiesTest {
     }
 
     @Test
-    void allAreFoundAmongAllOthers() {
+    void eachPropertyIsFoundWhenAllAreSet() {
         byte[] crowd = PropertiesCodec.encode(CROWD);
         assertThat(EncodedProperties.persistent(crowd)).isTrue();
         assertThat(EncodedProperties.priority(crowd)).isEqualTo(7);
@@ -55,12 +55,12 @@ class EncodedPropertiesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-1", "1.5", "soon", "12345678901234567890"})
-    void expirationThatIsNoNumberIsNone(String text) {
+    void aNonNumericExpirationNeverExpires(String text) {
         assertThat(EncodedProperties.expirationMillis(alone(null, null, text))).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void oneIsReplacedAndTheOthersStay() {
+    void replacingOnePropertyKeepsTheOthers() {
         FieldTable others = FieldTable.of(Map.of("other", 1));
         byte[] changed = EncodedProperties.withReplyTo(
                 EncodedProperties.withoutExpiration(
@@ -85,7 +85,7 @@ class EncodedPropertiesTest {
     }
 
     @Test
-    void oneThatWasNotThereIsAddedAndOneThatWasNotThereIsNotMissed() {
+    void anAbsentPropertyCanBeAddedAndRemovingItIsHarmless() {
         byte[] changed = EncodedProperties.withHeaders(EncodedProperties.withoutExpiration(NONE), HEADERS);
         assertThat(PropertiesCodec.decode(changed).headers()).isEqualTo(HEADERS);
         assertThat(EncodedProperties.withHeaders(changed, FieldTable.EMPTY)).isEqualTo(NONE);

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 
-/** What a client sends to have a connection, without waiting for answers. */
+/** The frames with which a client opens a connection, without waiting for answers. */
 public final class Opening {
     private Opening() {}
 
-    /** As guest, to the virtual host {@code /}, with channel 1. */
+    /** Writes the frames that log in as guest, open the virtual host {@code /}, and open channel 1. */
     public static void write(ByteBuf out, int channelMax, int heartbeatSeconds) {
         FrameWriter.protocolHeader(out);
         FrameWriter.method(

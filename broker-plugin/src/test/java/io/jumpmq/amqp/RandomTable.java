@@ -17,13 +17,13 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table of random names, types and values, nested, written octet by octet as the protocol says: by neither of the codecs
- * that shall understand it.
+ * A nested table of random names, types and values. It is encoded here by the specification, independently of both
+ * codecs under test.
  */
 final class RandomTable {
     private static final int MAX_DEPTH = 4;
 
-    /** All that RabbitMQ's Java client knows. */
+    /** All types that RabbitMQ's Java client supports. */
     private static final String TYPES = "tbBsuIilfdDSxTVFA";
 
     private final SplittableRandom random;
@@ -35,17 +35,17 @@ final class RandomTable {
         this.value = table(out, 0);
     }
 
-    /** With its length. */
+    /** The encoded table, including its length prefix. */
     byte[] encoded() {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** Integers as Long, strings and bytes as {@link #text}, times as Instant, tables as Map. */
+    /** The expected values: integers as Long, strings and bytes as {@link #text}, times as Instant, tables as Map. */
     Map<String, @Nullable Object> value() {
         return value;
     }
 
-    /** Octets as characters, one each. */
+    /** Maps each octet to one character. */
     static String text(byte[] bytes) {
         return new String(bytes, ISO_8859_1);
     }
@@ -69,7 +69,7 @@ final class RandomTable {
     }
 
     private @Nullable Object field(ByteBuf to, int depth) {
-        // Tables and arrays are the last two.
+        // Tables and arrays are the last two types, and are excluded at the maximum depth.
         char type = TYPES.charAt(random.nextInt(depth < MAX_DEPTH ? TYPES.length() : TYPES.length() - 2));
         to.writeByte(type);
         long bits = random.nextInt(4) == 0 ? (random.nextBoolean() ? -1 : Long.MIN_VALUE) : random.nextLong();

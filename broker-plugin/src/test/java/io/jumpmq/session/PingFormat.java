@@ -12,13 +12,16 @@ import java.util.Arrays;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Messages of {@link PingProtocol}: a table that knows only whether they persist and their headers, and bodies in brackets. */
+/**
+ * The message format of {@link PingProtocol}. Its header holds only the persistence flag and the headers, and its
+ * bodies are enclosed in angle brackets.
+ */
 public final class PingFormat implements MessageFormat {
     public static final PingFormat INSTANCE = new PingFormat();
 
     private PingFormat() {}
 
-    /** What its clients' messages say of themselves: they persist. */
+    /** The header of a client's message, which is always persistent. */
     public static MessageHeader ofClients(String name) {
         return new PingHeader(
                 FieldTable.of(Map.of("persistent", true, "headers", FieldTable.of(Map.of("from", name)))));
@@ -48,7 +51,7 @@ public final class PingFormat implements MessageFormat {
         return Arrays.copyOfRange(body, 1, body.length - 1);
     }
 
-    /** A body that carries this. */
+    /** Encodes a payload as a body. */
     static byte[] body(byte[] payload) {
         return ("<" + new String(payload, US_ASCII) + ">").getBytes(US_ASCII);
     }

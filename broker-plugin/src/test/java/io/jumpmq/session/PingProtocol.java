@@ -14,8 +14,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A second protocol, as small as one can be: clients begin with PING and four bytes, then send lines. PING is answered with PONG;
- * {@code PUT queue text} publishes, and is answered with the number of queues that take it. Any other line is a mistake.
+ * A minimal second protocol for tests. A client begins with PING and four bytes, and then sends lines. PING is answered
+ * with PONG. {@code PUT queue text} publishes a message, and is answered with the number of queues that receive it. Any
+ * other line is an error.
  */
 public final class PingProtocol implements Protocol {
     private static final int PING = 0x50494e47;
@@ -45,7 +46,7 @@ public final class PingProtocol implements Protocol {
         return new PingConnection(context);
     }
 
-    /** A line in, a line out. */
+    /** Answers each line with one line. */
     private static final class PingConnection implements Connection {
         private final ConnectionContext context;
         private boolean closed;

@@ -299,7 +299,7 @@ public abstract class VerbCommand implements Callable<Integer> {
         }
     }
 
-    /** Prints the verb's result message for human readers. */
+    /** Prints the verb's result message, unless the output is silenced. */
     void say(String text) {
         if (!output.isSilent()) {
             console.print(text + "\n");

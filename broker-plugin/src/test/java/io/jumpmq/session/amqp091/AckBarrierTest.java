@@ -48,7 +48,7 @@ class AckBarrierTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"basic.ack", "basic.reject"})
-    void theNextDeliveryComesAtOnceAndTheDeletionWaitsForThePublish(String settlement) {
+    void theNextDeliveryComesAtOnceButTheAcknowledgedMessageIsKeptUntilThePublishIsAnswered(String settlement) {
         relayWithStalledLink(settlement);
         assertThat(figures(nodes.near, "in").unacknowledged()).isEqualTo(2);
         nodes.goOn();
@@ -98,7 +98,7 @@ class AckBarrierTest {
     }
 
     @Test
-    void aQueueOfAnotherNodeDeletesADeferredMessageInTheEnd() {
+    void aRemoteQueueEventuallyAppliesADeferredAcknowledgement() {
         new ScriptedClient(nodes.far)
                 .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n" + publish("routing-key=in"));
         ScriptedClient relay = new ScriptedClient(nodes.near).play(CONSUME);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A broken link between nodes and a shutdown are not a consumer leaving. */
+/** An auto-delete queue does not treat a broken link between nodes, or a shutdown, as its consumer leaving. */
 class AutoDeleteTest {
     private final TwoNodes nodes = new TwoNodes();
 
@@ -18,7 +18,7 @@ class AutoDeleteTest {
         assertThat(nodes.failures()).isEmpty();
     }
 
-    /** A consumer on the near node, of an auto-delete queue with one message. */
+    /** Creates an auto-delete queue with one message, and a consumer of it on the near node. */
     private ScriptedClient consumer(SteppedBroker home, boolean durable) {
         new ScriptedClient(home)
                 .play("> 1 queue.declare queue=q auto-delete=true durable=" + durable + "\n< 1 queue.declare-ok\n"
@@ -32,7 +32,7 @@ class AutoDeleteTest {
     }
 
     @Test
-    void aDurableQueueOutlastsABrokenLinkAndGoesWithItsNextConsumer() {
+    void aDurableQueueOutlastsABrokenLinkAndIsDeletedWhenItsNextConsumerLeaves() {
         ScriptedClient client = consumer(nodes.far, true);
         nodes.cut();
         nodes.near.advance(120_000);

@@ -25,7 +25,7 @@ class BasicFormatTest {
     }
 
     @Test
-    void aHeaderTellsWhatTheBrokerLooksAt() {
+    void aHeaderExposesThePropertiesThatTheBrokerUses() {
         MessageHeader header = BasicFormat.INSTANCE.header(ALL);
         assertThat(header.persistent()).isTrue();
         assertThat(header.mayHaveCopies()).isTrue();
@@ -37,7 +37,7 @@ class BasicFormatTest {
     }
 
     @Test
-    void aHeaderThatSaysNothingHasTheDefaults() {
+    void anEmptyHeaderHasTheDefaults() {
         MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.NONE);
         assertThat(header.persistent()).isFalse();
         assertThat(header.mayHaveCopies()).isFalse();
@@ -48,7 +48,7 @@ class BasicFormatTest {
     }
 
     @Test
-    void whatIsNotChangedStaysAsItCame() {
+    void anUnchangedHeaderKeepsItsOriginalBytes() {
         byte[] came = PropertiesCodec.encode(ALL);
         MessageHeader header = BasicFormat.INSTANCE.header(came);
         assertThat(header.encoded()).isSameAs(came);
@@ -57,7 +57,7 @@ class BasicFormatTest {
     }
 
     @Test
-    void aDeadLetterDoesNotExpireAndHasOtherHeaders() {
+    void aDeadLetterLosesItsExpirationAndGetsNewHeaders() {
         MessageHeader header = BasicFormat.INSTANCE.header(ALL);
         MessageHeader dead = header.ofDeadLetter(Map.of("x-death", List.of()), 0);
         assertThat(dead.expirationMillis()).isEqualTo(MessageHeader.NEVER);
@@ -69,7 +69,7 @@ class BasicFormatTest {
     }
 
     @Test
-    void anotherFormatTakesWhatItKnows() {
+    void conversionKeepsThePropertiesThatTheOtherFormatSupports() {
         Message theirs = message(BasicFormat.INSTANCE.header(ALL)).in(PingFormat.INSTANCE);
         assertThat(theirs.body()).asString(UTF_8).isEqualTo("<body>");
         assertThat(theirs.header().persistent()).isTrue();

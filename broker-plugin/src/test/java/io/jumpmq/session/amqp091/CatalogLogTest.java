@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Whatever a log answers, a client hears of it, and sees nothing before it is recorded. */
+/** Every outcome of the catalog log reaches the client, and no change is visible before it is recorded. */
 class CatalogLogTest {
     private final SlowCatalogLog log = new SlowCatalogLog();
     private final SteppedBroker broker = new SteppedBroker(log);
@@ -37,7 +37,7 @@ class CatalogLogTest {
         client.receive(ByteBufUtil.getBytes(out));
     }
 
-    /** Those since it was asked last. */
+    /** The methods received since the last call. */
     private List<Method> answers() {
         List<Method> all = new ArrayList<>();
         ByteBuf in = client.written();
@@ -49,7 +49,7 @@ class CatalogLogTest {
     }
 
     @Test
-    void nobodySeesWhatIsNotRecorded() {
+    void aQueueIsInvisibleUntilItsDeclarationIsRecorded() {
         open();
         declare("q", false);
         assertThat(log.waiting()).containsExactly(1);
@@ -62,7 +62,7 @@ class CatalogLogTest {
     }
 
     @Test
-    void whatCannotBeRecordedEndsTheConnection() {
+    void aLogFailureClosesTheConnection() {
         open();
         declare("q", false);
         log.answer(new Outcome.Failed("the disk"));
@@ -81,7 +81,7 @@ class CatalogLogTest {
         "REFUSED, not now",
         "NO_QUORUM, cluster metadata cannot be changed now: 2 of 3 nodes are missing; try again later"
     })
-    void whatIsRefusedEndsTheChannelAlone(String what, String text) {
+    void aRefusedChangeClosesOnlyTheChannel(String what, String text) {
         open();
         declare("q", false);
         log.answer(

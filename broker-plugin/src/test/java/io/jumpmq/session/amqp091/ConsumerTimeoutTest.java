@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A consumer that does not acknowledge in time loses what it was given. */
+/** A consumer that does not acknowledge in time loses its deliveries. */
 class ConsumerTimeoutTest {
     private static final long DEFAULT_MILLIS = ConnectionSettings.DEFAULT.consumerTimeoutMillis();
     private static final String LATE =
@@ -77,7 +77,7 @@ class ConsumerTimeoutTest {
         FrameWriter.method(out, 1, new Method.BasicAck(tag, false));
     }
 
-    /** Says something; what the broker says, methods only. */
+    /** Sends frames, and returns the methods that the broker answers with. */
     private static List<String> heard(SteppedClient by, Consumer<ByteBuf> what) {
         ByteBuf out = Unpooled.buffer();
         what.accept(out);
@@ -105,7 +105,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void theChannelEndsAndTheMessageGoesOn() {
+    void aTimeoutClosesTheChannelAndRequeuesTheMessage() {
         declare(Map.of());
         heard(client, ConsumerTimeoutTest::consume);
         publish(1);
@@ -122,7 +122,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void whoAcknowledgesInTimeIsLeftAlone() {
+    void aConsumerThatAcknowledgesInTimeIsUnaffected() {
         declare(Map.of());
         heard(client, ConsumerTimeoutTest::consume);
         for (long tag = 1; tag <= 4; tag++) {
@@ -137,7 +137,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void whatWasFetchedIsHeldNoLonger() {
+    void theTimeoutAlsoAppliesToBasicGet() {
         declare(Map.of("x-consumer-timeout", 10_000));
         publish(1);
         heard(client, out -> FrameWriter.method(out, 1, new Method.BasicGet("q", false)));
@@ -146,7 +146,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void aLaterDeclarationMayDifferAndChangesNothing() {
+    void aRedeclarationWithAnotherTimeoutIsAcceptedAndIgnored() {
         declare(Map.of("x-consumer-timeout", 10_000));
         declare(Map.of("x-consumer-timeout", 60_000));
         declare(Map.of());
@@ -157,7 +157,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void aPolicyCountsForWhatIsOutThereAlready() {
+    void aNewPolicyAppliesToExistingDeliveries() {
         declare(Map.of());
         heard(client, ConsumerTimeoutTest::consume);
         publish(1);
@@ -173,7 +173,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void zeroIsForEver() {
+    void zeroDisablesTheTimeout() {
         declare(Map.of("x-consumer-timeout", 0));
         heard(client, ConsumerTimeoutTest::consume);
         publish(1);
@@ -182,7 +182,7 @@ class ConsumerTimeoutTest {
     }
 
     @Test
-    void ofAQuorumQueuesConsumersThatOneAloneEnds() {
+    void aQuorumQueueCancelsTheLateConsumerAndKeepsItsChannelOpen() {
         declare(Map.of("x-queue-type", "quorum", "x-consumer-timeout", 10_000));
         heard(client, ConsumerTimeoutTest::consume);
         publish(2);

@@ -27,18 +27,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A conversation with a broker, as text. Lines that begin with {@code >} are what the client sends, with {@code <} what it
- * must be answered, in this order and nothing else; {@code @ +30s} lets time pass; {@code #} begins a comment.
+ * A scripted conversation with a broker. Lines that begin with {@code >} are what the client sends. Lines that begin
+ * with {@code <} are the expected answers, which must come in this order and with nothing between them. {@code @ +30s}
+ * advances the time, and {@code #} begins a comment.
  *
  * <pre>
  * > open heartbeat=10                          the whole handshake, answers included
- * > 1 queue.declare queue=q exclusive=true     a method on channel 1; what is left out is 0, false or empty
- * &lt; 1 queue.declare-ok queue=q                what is left out of an answer may be anything
- * > 1 header size=5 expiration="1000"          a content's header, with class=60 unless said otherwise
+ * > 1 queue.declare queue=q exclusive=true     a method on channel 1; omitted fields are 0, false or empty
+ * &lt; 1 queue.declare-ok queue=q                omitted fields of an answer may have any value
+ * > 1 header size=5 expiration="1000"          a content header; the default class is 60
  * > 1 body "hello"                             or: body size=5
  * > heartbeat
- * > AMQP 0 0 9 1                               the protocol's header
- * > hex 01 0001 00000004 00140028 ce           octets as they are, in answers, too
+ * > AMQP 0 0 9 1                               the protocol header
+ * > hex 01 0001 00000004 00140028 ce           raw octets, also in answers
  * &lt; closed                                    the broker closes the connection
  * </pre>
  */
@@ -54,14 +55,14 @@ final class Conversation {
     private final Peer peer;
     private int lineNumber;
 
-    /** Whoever is talked to. */
+    /** The broker's side of a conversation. */
     interface Peer {
         void send(byte[] bytes) throws IOException;
 
-        /** The next frame; null when there is none, and none will come without more ado. */
+        /** The next frame; null if none will come without further input. */
         byte @Nullable [] next() throws IOException;
 
-        /** The next frame if it has come already. */
+        /** The next frame if it has already arrived; otherwise null. */
         byte @Nullable [] pending() throws IOException;
 
         boolean isClosed() throws IOException;
@@ -76,7 +77,7 @@ final class Conversation {
         this.peer = peer;
     }
 
-    /** Plays the script; throws AssertionError where an answer is another. */
+    /** Plays the script, and throws AssertionError at the first unexpected answer. */
     void play(List<String> script) throws IOException {
         for (String line : script) {
             lineNumber++;
@@ -273,7 +274,7 @@ final class Conversation {
         });
     }
 
-    /** Everything about a frame, as a script would say it. */
+    /** A frame's fields, in the notation of the scripts. */
     private static Map<String, String> describe(byte[] frame) {
         Map<String, String> fields = new LinkedHashMap<>();
         if (frame[0] == 'A') {
@@ -322,7 +323,7 @@ final class Conversation {
         return camel.replaceAll("(?<=.)([A-Z])", "-$1").toLowerCase(Locale.ROOT);
     }
 
-    /** A line's words: a channel's number may come first, and some are named. */
+    /** The parsed words of a line: an optional channel number, plain words and name=value pairs. */
     private static final class Words {
         private final String line;
         private final Map<String, String> named = new LinkedHashMap<>();

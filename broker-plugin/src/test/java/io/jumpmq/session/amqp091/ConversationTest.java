@@ -23,9 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The scripts in {@code session}: what a client says and what it is answered, octet by octet and with time given. With
- * {@code -Dbroker.uri=amqp://…} they are played to that broker, but for those where time passes or JumpMQ differs.
- * A line that begins with {@code [JumpMQ]} or {@code [RabbitMQ]} is played to that broker alone.
+ * Plays the scripts in {@code session}, which list a client's frames and the expected answers, in simulated time. With
+ * {@code -Dbroker.uri=amqp://…} they are played against that broker, except for scripts that advance the time or in
+ * which JumpMQ differs. A line that begins with {@code [JumpMQ]} or {@code [RabbitMQ]} applies only to that broker.
  */
 class ConversationTest {
     private static final @Nullable String URI_OF_BROKER = System.getProperty("broker.uri");
@@ -65,10 +65,10 @@ class ConversationTest {
         }
     }
 
-    /** A client notices nowhere that all queues are at home on another node. */
+    /** A client sees no difference when all queues run on another node. */
     @ParameterizedTest
     @MethodSource("scripts")
-    void theConversationGoesAsWrittenWhereverQueuesAre(Path script) throws IOException {
+    void theConversationGoesAsWrittenWithRemoteQueues(Path script) throws IOException {
         Assumptions.assumeTrue(URI_OF_BROKER == null);
         TwoNodes nodes = TwoNodes.allQueuesFar();
         new Conversation(script.getFileName().toString(), new SteppedPeer(nodes.near)).play(lines(script));
@@ -76,7 +76,7 @@ class ConversationTest {
         assertThat(nodes.failures()).isEmpty();
     }
 
-    /** Waits for answers, and not for silence: an answer too many shows where the next one is due. */
+    /** A real socket. It waits only for expected answers, so an extra answer is detected where the next one is due. */
     private static final class SocketPeer implements Conversation.Peer, AutoCloseable {
 
         private final Socket socket;

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DefaultDeliveryLimitTest {
     @ParameterizedTest
     @CsvSource({"0, 0", "1, 1", "-1, 1"})
-    void aQuorumQueueWithoutALimitFollowsTheBrokers(int limit, int leftAfterOneReturn) throws IOException {
+    void aQuorumQueueWithoutALimitUsesTheBrokersDefault(int limit, int leftAfterOneReturn) throws IOException {
         SteppedBroker broker = new SteppedBroker();
         broker.broker().queues().setDefaultDeliveryLimit(limit);
         String script = """

@@ -76,7 +76,7 @@ class DroppedMessagesTest {
     }
 
     @Test
-    void whatIsReturnedNackedOrDeadLetteredIsNotDropped() {
+    void returnedNackedAndDeadLetteredMessagesDoNotCountAsDropped() {
         client.confirming()
                 .play(publish("routing-key=none mandatory=true") + content("basic.return") + "< 1 basic.ack");
         client.play(deadLettersTo("far") + TO_Q + "< 1 basic.ack");

@@ -42,7 +42,7 @@ class FlowControlTest {
     }
 
     @Test
-    void nobodyIsThrottledWhileNobodyConsumes() {
+    void publishersAreNotThrottledWhileTheQueueHasNoActiveConsumer() {
         publish(200);
         broker.advance(10);
         publish(WINDOW);
@@ -75,14 +75,14 @@ class FlowControlTest {
         for (int step = 0; step < 550; step++) {
             broker.advance(2);
         }
-        acknowledge(PREFETCH + 1); // One in all this time: that consumer takes its time with each.
+        acknowledge(PREFETCH + 1); // Only one acknowledgement in all this time marks the consumer as slow.
         publish(WINDOW);
         assertThat(publisher.isPaused()).isFalse();
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.RUNNING);
     }
 
     @Test
-    void consumersOfLargeMessagesAreFastByWhatTheyTakeInBytes() {
+    void consumersOfLargeMessagesCountAsFastByTheirByteRate() {
         publish(200);
         consume();
         broker.advance(30); // Less than a message for each millisecond, but 2 MB in all.
@@ -91,7 +91,7 @@ class FlowControlTest {
     }
 
     @Test
-    void consumersThatGetNoTurnForAMomentAreStillFast() {
+    void consumersThatPauseBrieflyStillCountAsFast() {
         publish(200);
         consume();
         broker.advance(10);
@@ -172,7 +172,7 @@ class FlowControlTest {
                         out, 1, new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY)));
     }
 
-    /** All deliveries up to this one. */
+    /** Acknowledges all deliveries up to this one. */
     private void acknowledge(long deliveryTag) {
         tell(consumer, out -> FrameWriter.method(out, 1, new Method.BasicAck(deliveryTag, true)));
     }

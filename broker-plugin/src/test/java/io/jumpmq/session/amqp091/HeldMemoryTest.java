@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client leaves half done takes memory, and there is only so much of that. */
+/** The memory that clients hold with partial uploads and unread output is limited. */
 class HeldMemoryTest {
     private static final int LIMIT_BYTES = 8 << 20;
     private static final int FRAME_BYTES = 100_000;
@@ -51,14 +51,14 @@ class HeldMemoryTest {
             body(client, 1, 1);
             clients.add(client);
         }
-        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1; // One may exceed the shared memory.
+        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1; // One upload may exceed the shared memory.
         assertThat(clients.subList(0, admitted)).noneMatch(SteppedClient::isPaused);
         assertThat(clients.subList(admitted, 30)).allMatch(SteppedClient::isPaused);
         assertThat(memory.heldBytes()).isLessThan((admitted * 15L + 2L * (30 - admitted)) * FRAME_BYTES);
     }
 
     @Test
-    void halfSentBodiesCountUntilTheyAreWhole() {
+    void partialBodiesCountUntilTheyAreComplete() {
         SteppedClient client = connect();
         announce(client, 1, 10 * FRAME_BYTES);
         body(client, 1, 9);
@@ -113,7 +113,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void whoHangsUpGivesAllBack() {
+    void aDisconnectReleasesAllOfTheConnectionsMemory() {
         SteppedClient client = connect();
         announce(client, 1, 10 * FRAME_BYTES);
         body(client, 1, 9);
@@ -123,7 +123,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void aChannelBeyondWhatOneConnectionMayHoldIsClosed() {
+    void aChannelThatExceedsTheConnectionsMemoryLimitIsClosed() {
         SteppedClient client = connect();
         int size = (int) memory.maxBytes() / 2;
         tell(client, out -> FrameWriter.method(out, 2, new Method.ChannelOpen()));
@@ -143,7 +143,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void aTransactionIsNoLargerThanWhatOneConnectionMayHold() {
+    void aTransactionIsBoundedByTheConnectionsMemoryLimit() {
         SteppedClient client = connect();
         tell(client, out -> {
             FrameWriter.method(
@@ -220,7 +220,7 @@ class HeldMemoryTest {
         return left;
     }
 
-    /** Each client whose socket is read sends one frame. */
+    /** Each client that is not paused sends one frame. */
     private void sendForASecond(Map<SteppedClient, Integer> framesLeft) {
         framesLeft.replaceAll((client, frames) -> {
             if (frames == 0 || client.isPaused()) {
@@ -266,7 +266,7 @@ class HeldMemoryTest {
     /** The shared memory is the bound in the first case, and the watermark in the second. */
     @ParameterizedTest
     @ValueSource(longs = {Long.MAX_VALUE, 2L * LIMIT_BYTES})
-    void slowUploadsLeaveRoomForASmallerOne(long watermark) {
+    void slowUploadsLeaveMemoryForASmallerOne(long watermark) {
         broker.broker().memory().limit(watermark);
         Map<SteppedClient, Integer> left = framesLeft(beginUploads(12, 20), 19);
         sendForASecond(left);
@@ -304,7 +304,7 @@ class HeldMemoryTest {
         assertThat(memory.heldBytes()).isLessThan(memory.input().hardLimitBytes() + memory.maxBytes());
     }
 
-    /** Clients that have each sent the first frame of a message with so many frames. */
+    /** Creates clients that have each sent the first frame of a message with this many frames. */
     private List<SteppedClient> beginUploads(int count, int frames) {
         List<SteppedClient> clients = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -392,7 +392,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void whatIsNotReadWaitsUnwritten() {
+    void deliveriesToAClientThatDoesNotReadAreNotWritten() {
         SteppedClient publisher = connect();
         SteppedClient consumer = connect();
         tell(
@@ -412,7 +412,7 @@ class HeldMemoryTest {
         assertThat(consumer.written().readableBytes()).isLessThan(3 << 19);
         assertThat(consumer.unreadBytes()).isZero();
 
-        // Once it has left too many answers unread, nothing more is read from it.
+        // Once the client has left too many answers unread, the broker stops reading from it.
         tell(consumer, out -> {
             for (int i = 0; i < 100; i++) {
                 FrameWriter.method(out, 1, new Method.BasicGet("q", true));
@@ -460,7 +460,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void whereMemoryRunsOutOneConnectionEndsAndItsMessagesGoOn() {
+    void anOutOfMemoryErrorClosesOneConnectionAndRequeuesItsMessages() {
         SteppedClient publisher = connect();
         SteppedClient consumer = connect();
         tell(consumer, out -> {
@@ -501,7 +501,7 @@ class HeldMemoryTest {
         }
     }
 
-    /** The beginning of a message to the queue q. */
+    /** Sends the publish method and the content header of a message to the queue q. */
     private static void announce(SteppedClient client, int channel, long size) {
         tell(client, out -> {
             FrameWriter.method(out, channel, new Method.BasicPublish("", "q", false, false));
@@ -527,7 +527,7 @@ class HeldMemoryTest {
         client.receive(ByteBufUtil.getBytes(out));
     }
 
-    /** The code of the last frame that closes something; -1: there is none. */
+    /** The reply code of the last close method of this type; -1 if there is none. */
     private static int closes(SteppedClient client, Class<? extends Method> type) {
         FrameReader reader = new FrameReader(0);
         int code = -1;

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Publishers wait for the nodes that have the queues which they publish to, and for no others. */
+/** A publisher waits only for the nodes that lead the queues to which it publishes. */
 class HomeCongestionTest {
     private static final int BODY_BYTES = 100_000;
 
-    /** Far more than may be on its way. */
+    /** Far more messages than may be in flight. */
     private static final int MANY = 500;
 
     private final TwoNodes nodes = new TwoNodes();
@@ -71,7 +71,7 @@ class HomeCongestionTest {
         });
     }
 
-    /** Publishes as long as its socket is read. Returns how much. */
+    /** Publishes until the connection is paused, and returns the number of messages. */
     private static int publishMany(SteppedClient client, String queue) {
         int count = 0;
         while (count < MANY && !client.isPaused()) {
@@ -81,13 +81,13 @@ class HomeCongestionTest {
         return count;
     }
 
-    /** Others hear of it with the next answer, within a second. */
+    /** Raises an alarm on the far node. Other nodes learn of it with the next answer, within a second. */
     private void raiseFarAlarm() {
         nodes.far.broker().memory().limit(0);
         nodes.near.advance(1_000);
     }
 
-    /** What a client was told. */
+    /** The methods that a client has received. */
     private static List<String> told(SteppedClient client) {
         FrameReader reader = new FrameReader(0);
         List<String> told = new ArrayList<>();
@@ -100,7 +100,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void noMoreIsOnItsWayThanItsHomeHasRoomFor() {
+    void messagesInFlightAreLimitedByTheRemoteQueuesCredit() {
         nodes.stall();
         assertThat(publishMany(toFar, "far")).isBetween(10, 60);
         assertThat(told(toFar)).isEmpty();
@@ -113,7 +113,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void whoPublishesLittleGoesOnForAWhileWhenOthersHaveTakenTheRoom() {
+    void aLightPublisherContinuesBrieflyAfterOthersHaveUsedUpTheCredit() {
         nodes.stall();
         publishMany(toFar, "far");
         int count = 0;
@@ -125,7 +125,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void nobodyWaitsForANodeThatHasHisQueueNoMore() {
+    void aBlockedPublisherResumesWhenItsRemoteQueueIsDeleted() {
         raiseFarAlarm();
         publish(toFar, "far");
         assertThat(toFar.isPaused()).isTrue();
@@ -153,7 +153,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void aNodesAlarmBlocksThoseWhoPublishToItsQueues() {
+    void aNodesAlarmBlocksRemotePublishersToItsQueues() {
         raiseFarAlarm();
         publish(toFar, "far");
         publish(toNear, "near");
@@ -168,7 +168,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void anAlarmEndsWithTheLinkThatToldOfIt() {
+    void aRemoteAlarmEndsWhenTheLinkToItsNodeBreaks() {
         raiseFarAlarm();
         publish(toFar, "far");
         assertThat(toFar.isPaused()).isTrue();
@@ -176,7 +176,7 @@ class HomeCongestionTest {
         assertThat(toFar.isPaused()).isFalse();
     }
 
-    /** Has a fast consumer drain a long queue. Returns it. */
+    /** Makes a fast consumer drain a long queue, and returns that consumer. */
     private SteppedClient throttleFar() {
         SteppedClient consumer = nodes.far.connect(ConnectionSettings.DEFAULT);
         tell(consumer, out -> {
@@ -198,7 +198,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void aThrottledQueueDoesNotHideTheAlarmOfAnotherHome() {
+    void aThrottledQueueDoesNotHideTheAlarmOfAnotherNode() {
         throttleFar();
         TwoNodes others = new TwoNodes();
         others.far.broker().memory().limit(0);
@@ -210,7 +210,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void publishersPauseForConsumersThatDrainALongQueueElsewhere() {
+    void publishersPauseForConsumersThatDrainALongRemoteQueue() {
         SteppedClient consumer = throttleFar();
         publish(toNear, "near");
         assertThat(toFar.isPaused()).isTrue();
@@ -224,7 +224,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void anAlarmHereBlocksNobodyWhoPublishesElsewhere() {
+    void aLocalAlarmDoesNotBlockPublishersToRemoteQueues() {
         nodes.near.broker().memory().limit(0);
         publish(toFar, "far");
         publish(toNear, "near");
@@ -234,16 +234,16 @@ class HomeCongestionTest {
     }
 
     @Test
-    void whoeverWaitsForANodeThatIsLostGoesOn() {
+    void aPausedPublisherResumesWhenTheRemoteNodeIsLost() {
         nodes.stall();
         publishMany(toFar, "far");
         nodes.cut();
         assertThat(toFar.isPaused()).isFalse();
     }
 
-    /** It may be its acknowledgements that end the alarm. */
+    /** The connection's acknowledgements may be what ends the alarm. */
     @Test
-    void whoPublishedBeforeAnAlarmElsewhereIsReadUntilItPublishesThereAgain() {
+    void aRemoteAlarmBlocksAnEarlierPublisherOnlyWhenItPublishesThereAgain() {
         publish(toFar, "far");
         raiseFarAlarm();
         publish(open(), "far");
@@ -256,7 +256,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void anAlarmHereDoesNotBlockWhoPublishedHereBeforeIt() {
+    void aLocalAlarmBlocksAnEarlierPublisherOnlyWhenItPublishesLocallyAgain() {
         publish(toFar, "near");
         nodes.near.broker().memory().limit(0);
         publish(toFar, "far");
@@ -308,7 +308,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void deadLettersThatALinkDoesNotTakeStopThoseWhoCauseThem() {
+    void deadLettersStuckBehindAStalledLinkPauseTheSourceQueuesPublishers() {
         FieldTable dying = FieldTable.of(
                 Map.of("x-max-length", 0, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "far"));
         tell(

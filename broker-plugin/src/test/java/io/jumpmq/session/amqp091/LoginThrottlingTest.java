@@ -15,7 +15,7 @@ import io.netty.buffer.Unpooled;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Who guesses a password is refused at once a hundred times, and then waits. */
+/** A client that guesses a password is refused at once a hundred times, and is then throttled. */
 class LoginThrottlingTest {
     private static final long MINUTE = 60_000;
 
@@ -85,7 +85,7 @@ class LoginThrottlingTest {
     }
 
     @Test
-    void whoHangsUpWhileWaitingLeavesNothingBehind() {
+    void aThrottledClientThatDisconnectsLeavesNothingBehind() {
         guess();
         SteppedClient client = login("guest", "guest");
         client.hangUp();
@@ -95,7 +95,7 @@ class LoginThrottlingTest {
     }
 
     @Test
-    void aMinuteLaterTheRightPasswordLetsIn() {
+    void aMinuteLaterTheRightPasswordIsAccepted() {
         guess();
         broker.advance(MINUTE + 100);
         assertThat(login("guest", "guest").isClosed()).isFalse();

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A channel's second message is for a queue that does not answer yet, and those after it are for one that does. */
+/**
+ * Confirms that overtake an earlier message. A channel's second message goes to a stalled queue, and the later ones to
+ * a responsive queue.
+ */
 class OvertakingConfirmsTest {
     private static final int MANY = 100;
 
@@ -63,20 +66,20 @@ class OvertakingConfirmsTest {
     }
 
     @Test
-    void aFewAreToldAtOnce() throws IOException {
+    void aFewOvertakingConfirmsAreSentAtOnce() throws IOException {
         publish("near", ConfirmMode.FEW);
         play(oneByOne(3, ConfirmMode.FEW));
     }
 
     @Test
-    void manyTakeOneFrameIfTheOpenOneFollowsSoon() throws IOException {
+    void manyConfirmsShareOneFrameIfTheDelayedOneFollowsSoon() throws IOException {
         publish("near", MANY);
         nodes.goOn();
         play("< 1 basic.ack delivery-tag=102 multiple=true");
     }
 
     @Test
-    void aSlowQueueHoldsThemBackForAMillisecondEachTime() throws IOException {
+    void aSlowQueueDelaysEachBatchOfOtherConfirmsByOneMillisecond() throws IOException {
         for (int first : new int[] {3, 3 + MANY}) {
             publish("near", MANY);
             peer.advance(1);
@@ -85,7 +88,7 @@ class OvertakingConfirmsTest {
     }
 
     @Test
-    void thoseThatWaitAreToldBeforeTheChannelCloses() throws IOException {
+    void pendingConfirmsAreSentBeforeTheChannelCloses() throws IOException {
         publish("near", MANY);
         play("> 1 channel.close\n" + oneByOne(3, MANY) + "< 1 channel.close-ok");
     }

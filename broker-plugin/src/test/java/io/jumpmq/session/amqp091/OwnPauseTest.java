@@ -13,7 +13,7 @@ import io.netty.buffer.Unpooled;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A client is not held to have been silent while it was not listened to. */
+/** Time during which the broker does not read a connection does not count as missed heartbeats. */
 class OwnPauseTest {
     private static final int HEARTBEAT_SECONDS = 5;
     private static final int BODY_BYTES = 200_000;
@@ -41,7 +41,7 @@ class OwnPauseTest {
     }
 
     @Test
-    void anAlarmIsNotTheClientsSilence() {
+    void timeBlockedByAnAlarmDoesNotCountAsMissedHeartbeats() {
         SteppedClient publisher = connect();
         raiseTheAlarm(publisher);
         tell(publisher, OwnPauseTest::publish);
@@ -62,7 +62,7 @@ class OwnPauseTest {
     }
 
     @Test
-    void duringAnAlarmAPublisherIsListenedToUntilItPublishes() {
+    void duringAnAlarmAConnectionIsReadUntilItPublishes() {
         SteppedClient client = connect();
         raiseTheAlarm(client);
         tell(
@@ -80,7 +80,7 @@ class OwnPauseTest {
         assertThat(client.unreadBytes()).as("the message waits").isGreaterThan(BODY_BYTES);
     }
 
-    /** With more than queues may hold. */
+    /** Publishes more than the memory watermark allows. */
     private static void raiseTheAlarm(SteppedClient publisher) {
         tell(publisher, out -> {
             publish(out);
@@ -94,7 +94,7 @@ class OwnPauseTest {
     }
 
     @Test
-    void whoseAnswersWaitIsNotListenedTo() {
+    void aClientThatIsPausedForUnreadAnswersMissesNoHeartbeats() {
         SteppedBroker roomy = new SteppedBroker();
         SteppedClient client = connect(roomy);
         client.readNothing();
@@ -115,7 +115,7 @@ class OwnPauseTest {
     }
 
     @Test
-    void aBrokerThatStoodStillDoesNotBlameItsClients() {
+    void aPauseOfTheBrokerDoesNotCountAsMissedHeartbeats() {
         SteppedClient client = connect();
         broker.standStill(20 * HEARTBEAT_SECONDS * 1_000L);
         broker.advance(HEARTBEAT_SECONDS * 1_000L);

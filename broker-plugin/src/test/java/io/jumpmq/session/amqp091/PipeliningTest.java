@@ -16,14 +16,15 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** A client that does not wait for answers, and others that come between. */
+/** A client sends commands without waiting for answers, while other clients' commands interleave with them. */
 class PipeliningTest {
     @Test
     void answersComeInTheOrderOfTheCommands() {
         SteppedClient client = new SteppedBroker().connect(ConnectionSettings.DEFAULT);
         ByteBuf out = SteppedClient.opening();
         for (String queue : List.of("on one loop", "on another", "on one loop", "on another")) {
-            // When it is there already, the catalog answers first, then the queue, and the client last.
+            // For an existing queue, the answer passes through the catalog and then the queue before it reaches the
+            // client.
             write(out, 1, declare(queue));
         }
         write(out, 1, new Method.BasicQos(0, 1, false));
@@ -47,7 +48,7 @@ class PipeliningTest {
         write(first, 1, declare("q"));
         client.receive(ByteBufUtil.getBytes(first));
         long id = Objects.requireNonNull(broker.vhost().queue("q")).id();
-        // In the catalog's turn that finds the queue there, before the client's loop hears of it.
+        // Runs in the catalog's turn that finds the existing queue, before the client's loop gets the answer.
         broker.execute(() ->
                 broker.broker().commands().administer(List.of(new Command.DeleteQueue(SteppedBroker.VHOST, "q", id))));
         ByteBuf second = Unpooled.buffer();

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A message that is published during an alarm reaches no queue and is not confirmed until the alarm ends, a connection's first too. */
+/**
+ * A message that is published during an alarm reaches no queue and is not confirmed until the alarm ends. This includes
+ * a connection's first message.
+ */
 class PublishDuringAlarmTest {
     private static final int LARGE_BYTES = 1 << 20;
 
@@ -46,7 +49,7 @@ class PublishDuringAlarmTest {
         return peer;
     }
 
-    /** Fails if the broker says more than the script expects. */
+    /** Plays a script, and fails if the broker sends more than the script expects. */
     private static void play(SteppedPeer peer, String script) throws IOException {
         new Conversation("script", peer).play(script.lines().toList());
     }
@@ -248,7 +251,7 @@ class PublishDuringAlarmTest {
 
     @ParameterizedTest
     @EnumSource
-    void theLogSaysThatABlockedPublisherHasGone(Setup setup) throws IOException {
+    void theLogSaysThatABlockedPublisherHasDisconnected(Setup setup) throws IOException {
         start(setup);
         limitMemory(0);
         SteppedClient idle = send(out -> {});

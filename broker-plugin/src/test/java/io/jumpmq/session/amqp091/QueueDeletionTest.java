@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What reaches a queue between its decision to delete itself and the catalog's answer. */
+/** Requests that reach a queue between its decision to delete itself and the catalog's answer. */
 class QueueDeletionTest {
     private final SlowCatalogLog log = new SlowCatalogLog();
     private final SteppedBroker broker = new SteppedBroker(log);
@@ -69,7 +69,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aRefusedDeletionReopensTheQueueForWhatHasWaited() {
+    void aRefusedDeletionReopensTheQueueForWaitingRequests() {
         change("queue.declare queue=q");
         deleter.play("> 1 queue.delete queue=q if-empty=true");
         other.play(publish("routing-key=q"));

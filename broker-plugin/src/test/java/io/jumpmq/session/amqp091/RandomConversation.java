@@ -20,8 +20,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * What a client might send: a handshake, then methods and contents over few names, so that they meet; and then some of it
- * is damaged. Half of all conversations stay as they are up to a point, so that the damage reaches every state.
+ * Generates a client's input: a handshake, then methods and contents that use few names, so that they often concern the
+ * same objects. Some frames are then corrupted. Half of all conversations stay intact up to a random point, so that the
+ * corruption reaches every state.
  */
 final class RandomConversation {
     private static final String LONGEST = "n".repeat(255);
@@ -54,7 +55,10 @@ final class RandomConversation {
 
     private static final byte[] PROTOCOL_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
 
-    /** Client methods by how often they should come; the rest of all methods comes now and then. */
+    /**
+     * The client methods that are generated often, weighted by repetition. All other methods are generated
+     * occasionally.
+     */
     private static final List<Class<? extends Method>> FREQUENT = List.of(
             Method.QueueDeclare.class,
             Method.QueueDeclare.class,
@@ -87,7 +91,7 @@ final class RandomConversation {
         shakeHands();
         int handshake = frames.size();
         talk();
-        // One in ten is damaged anywhere, the others behind the handshake.
+        // One conversation in ten may be corrupted anywhere, the others only after the handshake.
         int from = random.nextInt(10) == 0 ? 0 : handshake + random.nextInt(frames.size() - handshake);
         int damages = random.nextInt(6);
         for (int i = 0; i < damages; i++) {
@@ -99,7 +103,7 @@ final class RandomConversation {
         return frames;
     }
 
-    /** The same octets, cut as a network might. */
+    /** Splits the frames' bytes at random points, as a network might. */
     static List<byte[]> pieces(List<byte[]> frames, SplittableRandom random) {
         ByteBuf all = Unpooled.wrappedBuffer(frames.toArray(new byte[0][]));
         int max = 1 + random.nextInt(1 << random.nextInt(1, 16));
@@ -112,7 +116,7 @@ final class RandomConversation {
         return pieces;
     }
 
-    /** What a client says to a channel that the broker has closed. */
+    /** The frames with which a client reopens a channel that the broker has closed. */
     static byte[] reopening(int channel) {
         ByteBuf out = Unpooled.buffer();
         FrameWriter.method(out, channel, new Method.ChannelCloseOk());
@@ -166,7 +170,7 @@ final class RandomConversation {
         }
     }
 
-    /** Enough to be sure of a delivery. */
+    /** Adds the commands that guarantee a delivery. */
     private void deliver(int channel) {
         add(channel, new Method.QueueDeclare("", false, false, true, false, false, pick(TABLES)));
         add(channel, new Method.BasicConsume("", "", false, random.nextBoolean(), false, false, FieldTable.EMPTY));
@@ -237,7 +241,8 @@ final class RandomConversation {
     private Object any(RecordComponent component) {
         Class<?> type = component.getType();
         if (type == boolean.class) {
-            // Mostly no, lest conversations end soon: passive misses, exclusive consumers and the like.
+            // Flags are mostly false, because failed passive declarations, exclusive consumers and the like would end
+            // conversations early.
             return component.getName().equals("requeue") ? random.nextInt(20) > 0 : random.nextInt(5) == 0;
         } else if (type == int.class) {
             return random.nextInt(random.nextInt(4) == 0 ? 65_536 : 5);
@@ -290,7 +295,7 @@ final class RandomConversation {
         frames.set(at, frame);
     }
 
-    /** A whole frame with more or less payload than its content says. */
+    /** A well-framed frame whose payload is longer or shorter than its content requires. */
     private byte[] resized(byte[] frame) {
         int length = Math.max(0, frame.length - 8 + random.nextInt(-10, 10));
         ByteBuf out = Unpooled.buffer();

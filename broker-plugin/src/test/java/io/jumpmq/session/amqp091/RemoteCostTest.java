@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What a message costs both brokers and what is between them, on one thread: when queue, publisher and consumer are on one node, and when one of the
- * clients is on another.
+ * Measures the cost of a message for both brokers and their link, on one thread. It compares clients on the queue's
+ * node with a publisher or consumer on another node.
  */
 @Tag("long")
 class RemoteCostTest {
@@ -75,7 +75,7 @@ class RemoteCostTest {
             }
         }
 
-        /** CPU in nanoseconds and allocated bytes, of one message. */
+        /** The CPU nanoseconds and the allocated bytes per message. */
         long[] measure() {
             long cpu = THREADS.getCurrentThreadCpuTime();
             long allocated =
@@ -99,7 +99,7 @@ class RemoteCostTest {
         "consume, 16, false, true",
         "consume, 1024, false, true"
     })
-    void whatItCostsToBeElsewhere(String who, int bytes, boolean confirms, boolean acknowledges) {
+    void measuresTheCostOfARemoteClient(String who, int bytes, boolean confirms, boolean acknowledges) {
         TwoNodes nodes = new TwoNodes();
         boolean publishes = who.equals("publish");
         Pair here = new Pair(nodes.near, nodes.near, "near", bytes, confirms, acknowledges);

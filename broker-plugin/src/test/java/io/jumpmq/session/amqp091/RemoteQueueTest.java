@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A client of one broker whose queue "far" runs in another, over a link of bytes that can be cut. It notices nothing while
- * the link is there; afterwards it is told of everything that it waits for.
+ * A client uses the queue "far" on another broker, over a link that can be cut. It sees no difference while the link is
+ * up. When the link breaks, each of its pending requests is answered.
  */
 class RemoteQueueTest {
     private final TwoNodes nodes = new TwoNodes();
@@ -74,7 +74,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aClientNoticesNoDifference() throws IOException {
+    void aRemoteQueueBehavesLikeALocalOne() throws IOException {
         open("cancels");
         confirms();
         play(publish("one") + "< 1 basic.ack delivery-tag=1");
@@ -123,7 +123,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void theLimitOfAChannelHoldsThereToo() throws IOException {
+    void aChannelsPrefetchLimitAppliesToARemoteQueue() throws IOException {
         open("cancels");
         play(publish("one"));
         play(publish("two"));
@@ -144,7 +144,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aClosedChannelGivesBackWhatItHeld() throws IOException {
+    void aClosedChannelRequeuesItsDeliveries() throws IOException {
         open("cancels");
         play(publish("one"));
         play("""
@@ -161,7 +161,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aPublisherIsToldThatNobodyKnowsWhatBecameOfItsMessage() throws IOException {
+    void messagesInFlightAreNackedWhenTheLinkBreaks() throws IOException {
         open("cancels");
         confirms();
         nodes.stall();
@@ -179,7 +179,7 @@ class RemoteQueueTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aMandatoryMessageComesBack(boolean confirmed) throws IOException {
+    void aMandatoryMessageForAnUnreachableQueueIsReturned(boolean confirmed) throws IOException {
         open("cancels");
         if (confirmed) {
             confirms();
@@ -196,7 +196,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aMandatoryMessageThatMayHaveArrivedDoesNotComeBack() throws IOException {
+    void aMandatoryMessageThatMayHaveArrivedIsNotReturned() throws IOException {
         open("cancels");
         confirms();
         nodes.stall();
@@ -213,7 +213,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aLinkTellsOfMessagesWhosePublishersWantNoAnswer() throws IOException {
+    void linkStatisticsIncludeMessagesPublishedWithoutConfirms() throws IOException {
         open("cancels");
         play(publish("arrives"));
         near.advance(5_000);
@@ -227,13 +227,13 @@ class RemoteQueueTest {
         assertThat(link().unreceived().millis()).isBetween(1_000L, 2_000L);
 
         nodes.cut();
-        nodes.cut(); // The first attempt after a lane that has lasted comes at once.
+        nodes.cut(); // Cut twice, because a long-lived lane reconnects at once.
         play(publish("dropped"));
         assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 3)); // Two were in flight.
     }
 
     @Test
-    void aTransactionFails() throws IOException {
+    void aCommitFailsWhileTheLinkIsBroken() throws IOException {
         open("cancels");
         play("""
                 > 1 tx.select
@@ -248,7 +248,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aConsumerIsCancelledAndWhatItSaysAfterwardsHitsNothing() throws IOException {
+    void aBrokenLinkCancelsTheConsumerAndItsLateAcknowledgementsAreIgnored() throws IOException {
         open("cancels");
         play(publish("one"));
         play("""
@@ -277,7 +277,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aClientThatCannotBeToldOfACancelLosesItsChannel() throws IOException {
+    void aClientWithoutCancelNotificationsLosesItsChannel() throws IOException {
         open("refusals");
         play("""
                 > 1 basic.consume queue=far consumer-tag=c
@@ -297,7 +297,7 @@ class RemoteQueueTest {
                 "queue.declare queue=far",
                 "queue.delete queue=far"
             })
-    void aQuestionIsAnsweredThough(String question) throws IOException {
+    void aPendingRequestFailsWhenItsLinkBreaks(String question) throws IOException {
         open("cancels");
         nodes.stall();
         play("> 1 " + question);
@@ -313,7 +313,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aCancelIsAnsweredThough() throws IOException {
+    void aPendingCancelIsAnsweredWhenItsLinkBreaks() throws IOException {
         open("cancels");
         play("""
                 > 1 basic.consume queue=far consumer-tag=c
@@ -325,9 +325,9 @@ class RemoteQueueTest {
         play("< 1 basic.cancel-ok consumer-tag=c");
     }
 
-    /** The node that answers a declaration has applied it; the home may do so a moment later. */
+    /** The node that answers a declaration has applied it, but the queue's leader may apply it a moment later. */
     @Test
-    void whatComesBeforeItsQueueWaitsForItAndNothingElseDoes() throws IOException {
+    void aMessageThatArrivesBeforeItsQueueExistsWaitsWithoutDelayingOthers() throws IOException {
         open("cancels");
         confirms();
         nodes.apply("new", nodes.far, near);
@@ -342,7 +342,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void nobodyWaitsForAQueueForEver() throws IOException {
+    void aMessageIsNackedIfItsQueueNeverAppearsOnTheLeader() throws IOException {
         open("cancels");
         confirms();
         nodes.apply("new", nodes.far, near);
@@ -382,7 +382,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aLargeMessageGoesInParts() {
+    void aLargeMessageIsSentInParts() {
         byte[] body = new byte[5 * Lane.MAX_MESSAGE_BYTES / 2];
         new Random(1).nextBytes(body);
         OperatorChannel channel = new OperatorChannel(near.broker());
@@ -399,7 +399,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void whatAClientNotesOnAMessageStaysOnIt() throws IOException {
+    void aClientsAnnotationStaysOnTheMessage() throws IOException {
         open("cancels");
         play(publish("one"));
         QueuePort port = near.vhost().requireQueue("far").port();
@@ -418,7 +418,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void operatorsSeeHowItStandsAndWhatIsOnItsWay() throws IOException {
+    void operatorsSeeARemoteQueuesStatisticsAndLag() throws IOException {
         open("cancels");
         confirms();
         play(publish("one") + "< 1 basic.ack delivery-tag=1");
@@ -438,7 +438,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void operatorsAreTold() {
+    void operatorRequestsFailWhenTheLinkIsBroken() {
         OperatorChannel channel = new OperatorChannel(near.broker());
         Message message = new Message(
                 "", "far".getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[3]);

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Direct replies to a requester on another node, which leaves as soon as it has one. */
+/** Direct replies to a requester on another node, which disconnects after its first reply. */
 class RemoteReplyTest {
     private final TwoNodes nodes = new TwoNodes();
     private final SteppedPeer peer = new SteppedPeer(nodes.near);
@@ -52,7 +52,7 @@ class RemoteReplyTest {
     }
 
     @Test
-    void soItIsInATransaction() throws IOException {
+    void aMandatoryReplyInATransactionIsReturnedOnlyWhenTheRequesterIsGone() throws IOException {
         play("> 1 tx.select\n< 1 tx.select-ok\n" + mandatoryReply() + "> 1 tx.commit\n< 1 tx.commit-ok");
         play(mandatoryReply() + "> 1 tx.commit\n< 1 basic.return reply-code=312\n< 1 header\n< 1 tx.commit-ok");
         assertThat(replies).hasSize(1);

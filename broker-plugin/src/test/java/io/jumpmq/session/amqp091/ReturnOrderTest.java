@@ -22,15 +22,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever clients do with what was delivered to them, a queue keeps its order: what one command brings back is ready again
- * as a whole before any of it is delivered, and nothing is delivered while something older is ready.
+ * A queue keeps its order whatever clients do with their deliveries. All messages that one command requeues are ready
+ * before any of them is redelivered, and no message is delivered while an older one is ready.
  */
 class ReturnOrderTest {
     private static final int QUEUES = 2;
     private static final int RUNS = 20;
     private static final int STEPS = 120;
 
-    /** Something that happens; the seed decides to whom. */
+    /** One random operation. The seed selects the client. */
     private record Step(Kind kind, long seed) {
         @Override
         public String toString() {
@@ -52,8 +52,8 @@ class ReturnOrderTest {
     }
 
     @Test
-    void readyLineKeepsItsOrder() {
-        for (int queue = 0; queue < QUEUES; queue++) { // One on the clients' loop, one on another.
+    void requeuedMessagesKeepTheirOrder() {
+        for (int queue = 0; queue < QUEUES; queue++) { // One queue is on the clients' loop, and one on another.
             String name = "q" + queue;
             new RandomCommands<>(ReturnOrderTest::step, steps -> play(name, steps)).check(queue, RUNS, STEPS);
         }
@@ -116,7 +116,7 @@ class ReturnOrderTest {
             look("consumers again after " + step);
         }
 
-        /** Everything that was not settled comes to the last consumer, in order. */
+        /** Checks that a last consumer receives all unsettled messages in order. */
         void end() {
             clients.forEach(Client::hangUp);
             List<Integer> left = List.copyOf(ready);
@@ -143,7 +143,7 @@ class ReturnOrderTest {
             return out;
         }
 
-        /** One leaves with deliveries on their way to it, and another begins before they are back. */
+        /** One client disconnects with deliveries in flight, and another starts consuming before they are requeued. */
         private void hangUp(Client leaving, Client next, int count) {
             clients.stream().filter(client -> client != leaving).forEach(Client::cancel);
             SteppedClient publisher = broker.connect(ConnectionSettings.DEFAULT);
@@ -162,7 +162,7 @@ class ReturnOrderTest {
             return new Method.BasicConsume(queue, "c", false, false, false, false, FieldTable.EMPTY);
         }
 
-        /** Takes note of what was delivered, which must have been in order and older than all that is ready. */
+        /** Records the new deliveries, and checks that they are in order and older than every ready message. */
         private void look(String why) {
             for (Client client : clients) {
                 List<Integer> delivered = new ArrayList<>(client.take());
@@ -189,7 +189,7 @@ class ReturnOrderTest {
             client.receive(ByteBufUtil.getBytes(out));
         }
 
-        /** What was delivered since the last time, by delivery tag. */
+        /** The deliveries since the last call, by delivery tag. */
         private static SortedMap<Long, Integer> deliveries(SteppedClient client) {
             TreeMap<Long, Integer> found = new TreeMap<>();
             ByteBuf written = client.written();
@@ -249,7 +249,7 @@ class ReturnOrderTest {
                 }
             }
 
-            /** What was delivered since the last time. */
+            /** The deliveries since the last call. */
             List<Integer> take() {
                 SortedMap<Long, Integer> found = deliveries(link);
                 held.putAll(found);
@@ -273,7 +273,7 @@ class ReturnOrderTest {
                 tell(link, out);
             }
 
-            /** Several single ones, in any order, and all at once. */
+            /** Nacks several single deliveries in random order, and commits them in one transaction. */
             void commitNacks(SplittableRandom random) {
                 ByteBuf out = Unpooled.buffer();
                 List<Long> tags = new ArrayList<>(held.descendingKeySet());

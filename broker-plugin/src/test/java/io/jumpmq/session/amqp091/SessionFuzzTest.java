@@ -19,42 +19,45 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Conversations with a whole broker, some of their octets changed: whatever a client sends, the answer is one of the
- * protocol's, well formed, costs no more memory than what was sent explains, and nothing stays behind.
+ * Plays partly corrupted conversations to a whole broker. For any input, the answers must be valid and well formed, the
+ * allocated memory must be proportional to the bytes sent, and no state may be left behind.
  */
 class SessionFuzzTest {
     private static final int CONVERSATIONS_PER_BROKER = 100;
     private static final int BROKERS_PER_COLLECTION = 20;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    /** What a frame may make the broker allocate: a body's first array, and some room. Its announced size is just a word. */
+    /**
+     * The most that one frame may make the broker allocate: a body's first array, plus a margin. The announced body
+     * size must not count.
+     */
     private static final long BYTES_PER_FRAME = 256 << 10;
 
     private static final long BYTES_PER_TURN = 16 << 10;
 
-    /** How often what is written may have been copied on its way; the growing buffers of this test included. */
+    /** How many times the output may have been copied, including by this test's growing buffers. */
     private static final int COPIES = 16;
 
     private static final int FRAME_MAX = ConnectionSettings.DEFAULT.frameMaxBytes();
 
     @Test
-    void whateverComesIsAnsweredAsTheProtocolSays() {
+    void fuzzedInputGetsValidAnswers() {
         fuzz(500_000, 100_000);
     }
 
     @Test
     @Tag("sweep")
-    void whateverComesWithMoreSeedsIsAnsweredAsTheProtocolSays() {
+    void fuzzedInputGetsValidAnswersWithMoreSeeds() {
         fuzz(1, 150_000);
     }
 
     @Test
     @Tag("long")
-    void whateverComesInTheLongRunIsAnsweredAsTheProtocolSays() {
+    void fuzzedInputGetsValidAnswersInALongRun() {
         fuzz(1_000_000, 30_000_000);
     }
 
-    /** At least so many frames; one seed for each conversation. */
+    /** Sends at least this many frames, with one seed for each conversation. */
     private static void fuzz(long firstSeed, long frames) {
         long seed = firstSeed;
         Tally tally = new Tally();
@@ -75,7 +78,9 @@ class SessionFuzzTest {
             assertThat(ended.stream().filter(machine -> machine.get() != null))
                     .as("connections that something holds on to, before seed %d", seed)
                     .hasSizeLessThanOrEqualTo(1); // The last one may still be on the stack.
-            assertThat(brokers).allMatch(broker -> broker.backlog() == 0); // Only now, so that they live on.
+            assertThat(brokers)
+                    .allMatch(
+                            broker -> broker.backlog() == 0); // Checked last, to keep the brokers reachable until now.
         }
         assertThat(tally.opened)
                 .as("most conversations get beyond the handshake")
@@ -107,7 +112,8 @@ class SessionFuzzTest {
                 }
                 for (int channel : closedChannels(client.written(), tally)) {
                     if (whole && client.unreadBytes() == 0) {
-                        client.receive(RandomConversation.reopening(channel)); // So that the rest is heard, too.
+                        client.receive(
+                                RandomConversation.reopening(channel)); // Lets the broker process the later frames too.
                     }
                 }
                 if (random.nextInt(50) == 0) {
@@ -135,7 +141,7 @@ class SessionFuzzTest {
         return new WeakReference<>(client.machine());
     }
 
-    /** Reads all that the broker wrote; the channels that it closed. */
+    /** Reads all of the broker's output, and returns the channels that it closed. */
     private static List<Integer> closedChannels(ByteBuf written, Tally tally) {
         if (written.readableBytes() >= 8 && written.getByte(written.readerIndex()) == 'A') {
             written.skipBytes(8);
@@ -160,7 +166,7 @@ class SessionFuzzTest {
         return closed;
     }
 
-    /** Methods with the routing key as it was published, which need not be the text that a reader expects. */
+    /** Whether a method echoes the published routing key, which may not be valid UTF-8. */
     private static boolean hasKey(int id) {
         return id == Method.BasicReturn.ID || id == Method.BasicDeliver.ID || id == Method.BasicGetOk.ID;
     }

@@ -10,11 +10,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One order of changes for several brokers, kept nowhere: the first decides, all follow. */
+/** An in-memory catalog log for several brokers. The first broker decides each command, and all apply the changes. */
 final class SharedCatalog {
     private final List<Member> members = new ArrayList<>();
 
-    /** The log of one more broker. */
+    /** Creates the log for one more broker. */
     Member join() {
         Member member = new Member();
         members.add(member);
@@ -25,7 +25,7 @@ final class SharedCatalog {
         private @Nullable Machine machine;
         private @Nullable Loop loop;
 
-        /** Says on which loop its catalog is. */
+        /** Sets the loop on which this broker's catalog runs. */
         void runOn(Loop catalogLoop) {
             loop = catalogLoop;
         }

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A log that thinks it over until it is told what to answer. */
+/** A catalog log that holds each proposal until the test decides its outcome. */
 final class SlowCatalogLog implements CatalogLog {
     private record Proposal(List<Batch> steps, Consumer<List<Outcome>> answer) {}
 
@@ -39,7 +39,7 @@ final class SlowCatalogLog implements CatalogLog {
         proposals.add(new Proposal(batch.each(), answer));
     }
 
-    /** How many commands each proposal has that waits. */
+    /** The number of commands in each waiting proposal. */
     List<Integer> waiting() {
         return proposals.stream().map(one -> one.steps.size()).toList();
     }
@@ -48,12 +48,12 @@ final class SlowCatalogLog implements CatalogLog {
         proposals.remove().answer.accept(List.of(outcomes));
     }
 
-    /** In the order of the log, as a replicated one would. */
+    /** Commits in log order, as a replicated log would. */
     void commit() {
         commit(Integer.MAX_VALUE);
     }
 
-    /** Takes only so many steps of the first proposal. */
+    /** Commits only this many steps of the first proposal. */
     void commit(int steps) {
         Proposal next = proposals.remove();
         List<Outcome> outcomes = new ArrayList<>();

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A node that keeps nothing, and its clients on one of its two loops: what was asked for first happens first. Clients are
- * ticked each second.
+ * A node without a store, which has two loops and runs its tasks in FIFO order. All clients are on one loop, and get a
+ * tick each second.
  */
 final class SteppedBroker {
     static final String VHOST = SimulatedNode.VHOST;
@@ -37,12 +37,12 @@ final class SteppedBroker {
         this(Long.MAX_VALUE, CONNECTION_BYTES);
     }
 
-    /** One whose messages may take so much memory, and its connections. */
+    /** A broker with these memory limits for messages and for connections. */
     SteppedBroker(long memoryBytes, long connectionBytes) {
         this(alone(), new SimulatedNode.Shape(2, memoryBytes, connectionBytes), new NodeStorage.Volatile());
     }
 
-    /** One that is not alone, and whose queues may run elsewhere. */
+    /** A broker in a cluster, whose queues may run on other nodes. */
     SteppedBroker(
             Simulation simulation,
             Incarnation self,
@@ -54,7 +54,7 @@ final class SteppedBroker {
                 new NodeStorage.Volatile(self, catalogLog));
     }
 
-    /** One whose catalog has another log. */
+    /** A broker with this catalog log. */
     SteppedBroker(CatalogLog catalogLog) {
         this(
                 alone(),
@@ -93,7 +93,7 @@ final class SteppedBroker {
         return node.authenticator();
     }
 
-    /** The loop of all connections; queues are on it and on another. */
+    /** The loop of all connections. Queues run on this loop and on one other. */
     Loop loop() {
         return node.loops().get(1);
     }
@@ -106,12 +106,12 @@ final class SteppedBroker {
         clients.remove(client);
     }
 
-    /** Lets everything happen that can happen now. */
+    /** Runs all tasks that are due. */
     void settle() {
         node.settle();
     }
 
-    /** Lets time pass, with a tick for every connection each second. */
+    /** Advances the time, with a tick for every connection each second. */
     void advance(long millis) {
         long end = nowMillis() + millis;
         while (nowMillis() < end) {
@@ -121,12 +121,12 @@ final class SteppedBroker {
         }
     }
 
-    /** Time passes and nobody does anything, as when the whole process stands still. */
+    /** Advances the time without running anything, as when the whole process is paused. */
     void standStill(long millis) {
         simulation.standStill(millis);
     }
 
-    /** What no protocol error explains: defects. */
+    /** The internal errors so far. */
     List<Throwable> failures() {
         return node.failures();
     }

@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** One connection to a {@link SteppedBroker}: does with its machine what a socket's handler does, and keeps what comes out. */
+/**
+ * One connection to a {@link SteppedBroker}. It drives the connection's state machine as a socket handler would, and
+ * keeps the output.
+ */
 final class SteppedClient implements ConnectionOutput, ConnectionListener {
     private static final FieldTable SERVER_PROPERTIES = FieldTable.of(Map.of("product", "JumpMQ"));
 
@@ -51,7 +54,7 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         this.machine = new ProtocolNegotiation(List.of(new Amqp091()), context, chosen -> machine = chosen);
     }
 
-    /** What guest sends to open a connection and its channel 1, without waiting for answers. */
+    /** The bytes with which guest opens a connection and channel 1, without waiting for answers. */
     static ByteBuf opening() {
         return opening(0);
     }
@@ -62,13 +65,15 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         return out;
     }
 
-    /** Bytes arrive. */
+    /** Passes bytes to the connection, and runs all resulting tasks. */
     void receive(byte[] bytes) {
         receiveUnsettled(bytes);
         broker.settle();
     }
 
-    /** Bytes arrive, and something else happens before other loops hear of it. */
+    /**
+     * Passes bytes to the connection without running the other loops, so that the test can interleave another event.
+     */
     void receiveUnsettled(byte[] bytes) {
         if (!closed) {
             unread.writeBytes(bytes);
@@ -84,18 +89,18 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         }
     }
 
-    /** From now on, there is no memory to write more than this at a time. */
+    /** Makes each later output allocation above this size fail for lack of memory. */
     void memoryFor(int bytes) {
         maxBytes = bytes;
     }
 
-    /** From now on, the client reads only when it is told to. */
+    /** Stops reading, except when the test calls {@link #readAll}. */
     void readNothing() {
         reads = false;
         out.clear();
     }
 
-    /** It reads all that was written to it; how many of that were messages. */
+    /** Reads all pending output, and returns the number of messages in it. */
     int readAll() {
         FrameReader reader = new FrameReader(0);
         int messages = 0;
@@ -108,13 +113,13 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         return messages;
     }
 
-    /** The client's end of the socket is closed. */
+    /** Closes the client's end of the socket. */
     void hangUp() {
         hangUpUnsettled();
         broker.settle();
     }
 
-    /** As {@link #receiveUnsettled}. */
+    /** As {@link #hangUp}, without running the other loops. */
     void hangUpUnsettled() {
         if (!closed) {
             closed = true;
@@ -130,27 +135,27 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         broker.loop().run(() -> machine.onTick(broker.nowMillis()));
     }
 
-    /** What was written and nobody has read yet. */
+    /** The output that has not been read yet. */
     ByteBuf written() {
         return out;
     }
 
-    /** All that was ever written. */
+    /** The total size of all output so far. */
     long writtenBytes() {
         return discardedBytes + out.writerIndex();
     }
 
-    /** Whether the machine has closed its socket. */
+    /** Whether the broker has closed the socket. */
     boolean isClosed() {
         return closed;
     }
 
-    /** What arrived and was not understood yet: the beginning of a frame, unless the machine waits for something. */
+    /** The received bytes that are not decoded yet: a partial frame, or more if the connection is suspended. */
     int unreadBytes() {
         return unread.readableBytes();
     }
 
-    /** Whether a socket would not be read now. */
+    /** Whether the broker has stopped reading the socket. */
     boolean isPaused() {
         return isPaused;
     }
@@ -159,7 +164,7 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         return machine;
     }
 
-    /** What an operator would read. */
+    /** The connection's log lines. */
     List<String> log() {
         return log;
     }

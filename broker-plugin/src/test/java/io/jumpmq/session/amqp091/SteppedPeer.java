@@ -8,7 +8,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import org.jspecify.annotations.Nullable;
 
-/** A conversation's client of a {@link SteppedBroker}. */
+/** Connects a {@link Conversation} to a {@link SteppedBroker}. */
 final class SteppedPeer implements Conversation.Peer {
     private final SteppedBroker broker;
     private final SteppedClient client;

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A client that wants much of the catalog without waiting for answers gets what it would get one by one. */
+/** A client that pipelines declarations and bindings gets the same results as if it sent them one by one. */
 class TopologyChangesTest {
     private final SlowCatalogLog log = new SlowCatalogLog();
     private final SteppedBroker broker = new SteppedBroker(log);
@@ -44,7 +44,7 @@ class TopologyChangesTest {
         broker.settle();
     }
 
-    /** Those since it was asked last, with their channels. */
+    /** The methods received since the last call, with their channels. */
     private List<String> answers() {
         List<String> all = new ArrayList<>();
         ByteBuf in = client.written();
@@ -78,7 +78,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void whatIsAskedForWhileOneRequestIsUnderWayIsTheNext() {
+    void commandsThatArriveDuringAProposalFormTheNextOne() {
         send(1, exchange("e", "direct"), declare("a"), bind("", "e", "key"));
         assertThat(log.waiting()).containsExactly(3);
         send(1, declare("b"));
@@ -93,7 +93,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void afterARefusalNothingIsDoneOnItsChannelAndEverythingOnOthers() {
+    void aRefusalDiscardsLaterCommandsOnlyOnItsChannel() {
         send(1, declare("first"));
         send(1, declare("a"), declare("a", true), declare("b"));
         send(2, declare("c"));
@@ -112,7 +112,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void aMistakeIsToldAfterTheAnswersToWhatCameBefore() {
+    void anErrorFollowsTheAnswersToEarlierCommands() {
         send(1, declare("a"), declare("amq.mine"), declare("b"));
         assertThat(answers()).isEmpty();
         commit();
@@ -121,7 +121,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void allElseWaitsForWhatCameBefore() {
+    void otherMethodsWaitForEarlierDeclarations() {
         send(1, declare("a"), new Method.QueueDeclare("a", true, false, false, false, false, FieldTable.EMPTY));
         send(2, new Method.BasicQos(0, 1, false));
         assertThat(answers()).isEmpty();
@@ -130,7 +130,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void whatALogDidNotTakeIsAskedForAgain() {
+    void commandsThatTheLogDidNotTakeAreProposedAgain() {
         send(1, declare("a"), declare("b"), declare("c"));
         broker.broker().commands().loop().run(() -> log.commit(1));
         broker.settle();
@@ -140,7 +140,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void aQueueThatIsThereIsAnsweredInItsTurn() {
+    void theDeclarationOfAnExistingQueueIsAnsweredInOrder() {
         send(1, declare("a"), declare("b"));
         commit();
         answers();
@@ -155,7 +155,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void onlySoMuchIsAskedForAtOnce() {
+    void aProposalHasAtMostAThousandCommands() {
         ByteBuf out = Unpooled.buffer();
         for (int i = 0; i < 2_500; i++) {
             FrameWriter.method(out, 1, declare("q" + i));
@@ -170,7 +170,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void nothingMoreIsAskedForAClientThatIsGone() {
+    void nothingMoreIsProposedForADisconnectedClient() {
         send(1, declare("a"));
         send(1, declare("b"));
         client.hangUp();
@@ -181,9 +181,12 @@ class TopologyChangesTest {
         assertThat(isThere("b")).isFalse();
     }
 
-    /** Else it could bind with keys that it may not see, to an exchange that was none of topics when that was looked at. */
+    /**
+     * Otherwise a client could bind with a forbidden key to a topic exchange that did not exist yet when the permission
+     * was checked.
+     */
     @Test
-    void aBindingWaitsWhereTheTypeOfItsExchangeSaysWhetherItIsPermitted() {
+    void aBindingWaitsForItsExchangeIfTopicPermissionsMayApply() {
         TopicPermission mine = TopicPermission.of("guest", "/", "mine", "mine");
         broker.broker().catalog().apply(new Change.TopicPermissionSet("/", "guest", "e", mine));
         send(1, declare("q"), exchange("e", "topic"), bind("q", "e", "yours"));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A client takes a message, publishes another in its place, acknowledges the first, and commits. */
+/** In one transaction, a client receives a message, publishes a replacement, acknowledges the original, and commits. */
 class TransactionModeTest {
     private final List<Publication> unanswered = new ArrayList<>();
     private final SteppedBroker broker = new SteppedBroker(
@@ -37,7 +37,7 @@ class TransactionModeTest {
             });
     private final SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
 
-    /** The same queue, but that it is the test that answers publishers. */
+    /** Wraps a queue so that the test decides when publishes are answered. */
     private QueuePort slow(QueuePort queue) {
         return (QueuePort) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {QueuePort.class}, (proxy, method, arguments) -> {
@@ -77,7 +77,7 @@ class TransactionModeTest {
     }
 
     @Test
-    void theFirstStaysUntilTheOtherIsSafe() {
+    void theOriginalIsKeptUntilItsReplacementIsAccepted() {
         assertThat(queue().unacknowledged()).isOne();
         answer(PublishOutcome.ACCEPTED);
 
@@ -85,7 +85,7 @@ class TransactionModeTest {
     }
 
     @Test
-    void aClientThatLeavesMeanwhileHasCommittedAllTheSame() {
+    void theCommitCompletesIfTheClientDisconnectsMeanwhile() {
         client.hangUp();
         assertThat(queue().unacknowledged()).isOne();
         answer(PublishOutcome.ACCEPTED);
@@ -94,7 +94,7 @@ class TransactionModeTest {
     }
 
     @Test
-    void aClientThatHasLeftKeepsNothingForLong() {
+    void theOriginalIsRequeuedIfADisconnectedClientsCommitTakesTooLong() {
         client.hangUp();
         broker.advance(1_000);
         assertThat(queue().ready()).isOne();
@@ -105,7 +105,7 @@ class TransactionModeTest {
 
     @ParameterizedTest
     @CsvSource({"UNREACHABLE, false", "UNKNOWN, false", "UNKNOWN, true"})
-    void theFirstComesBackIfTheOtherMayBeLost(PublishOutcome outcome, boolean hangsUp) {
+    void theOriginalIsRequeuedIfItsReplacementMayBeLost(PublishOutcome outcome, boolean hangsUp) {
         if (hangsUp) {
             client.hangUp();
         }
@@ -115,7 +115,7 @@ class TransactionModeTest {
     }
 
     @Test
-    void theOtherIsNotHeldBackFromTheDisk() {
+    void writeBehindDoesNotDelayTheReplacement() {
         assertThat(unanswered).extracting(Publication::unconfirmed).containsExactly(0);
     }
 }

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 
-/** Two brokers with one catalog that reach each other's queues. Their links can be cut. */
+/** Two brokers, near and far, that share a catalog and reach each other's queues. Their links can be cut. */
 final class TwoNodes {
     private static final int NEAR = 1;
     private static final int FAR = 2;
@@ -37,7 +37,7 @@ final class TwoNodes {
         near = node(NEAR, self(isAllFar ? FAR : NEAR), catalog.join());
     }
 
-    /** With the queues "near" and "far". */
+    /** Creates the brokers with the queues "near" and "far". */
     TwoNodes() {
         this(new SharedCatalog(), false);
         declare("far", far);
@@ -45,7 +45,7 @@ final class TwoNodes {
         near.settle();
     }
 
-    /** Without queues; whatever the clients of either declare will be far. */
+    /** Creates the brokers without queues. Every queue that a client declares will run on the far node. */
     static TwoNodes allQueuesFar() {
         return new TwoNodes(new SharedCatalog(), true);
     }
@@ -54,7 +54,7 @@ final class TwoNodes {
         return new Incarnation(NodeId.of(0, place), 3);
     }
 
-    /** @param clients the node that its clients seem to be connected to */
+    /** @param clients the node to which this broker's clients appear to be connected */
     private SteppedBroker node(int place, Incarnation clients, SharedCatalog.Member catalog) {
         SteppedBroker node = new SteppedBroker(simulation, clients, catalog, loops -> {
             ClusterQueues queues = new ClusterQueues(
@@ -72,7 +72,7 @@ final class TwoNodes {
         apply(queue, home, near);
     }
 
-    /** Has one of them know of a queue, whatever the other does. */
+    /** Applies a queue's declaration on one node only. */
     void apply(String queue, SteppedBroker home, SteppedBroker node) {
         node.broker()
                 .commands()
@@ -86,7 +86,7 @@ final class TwoNodes {
                         home.broker().operator())));
     }
 
-    /** Has one of them hear that a queue was deleted, whatever the other does. */
+    /** Applies a queue's deletion on one node only. */
     void delete(String queue, SteppedBroker node) {
         node.broker()
                 .commands()
@@ -97,12 +97,12 @@ final class TwoNodes {
         node.broker().commands().loop().run(() -> {}); // A loop sends its messages at the end of a turn.
     }
 
-    /** A queue at its home. */
+    /** A queue's port on its leader. */
     QueuePort queue(String name) {
         return (name.equals("far") ? far : near).vhost().requireQueue(name).port();
     }
 
-    /** Sends the far node a direct reply. Returns how the link to it stands then. */
+    /** Sends the far node a direct reply, and returns the link's statistics. */
     LinkFigures reply(Message message) {
         ClusterQueues from = Objects.requireNonNull(placements.get(NEAR));
         Loop loop = near.broker().loops().get(0);
@@ -114,26 +114,26 @@ final class TwoNodes {
         return links.open();
     }
 
-    /** Nothing arrives for now. */
+    /** Holds back all traffic between the nodes. */
     void stall() {
         network.cut(NEAR, FAR);
         network.cut(FAR, NEAR);
     }
 
-    /** What was on its way arrives. */
+    /** Delivers the traffic that was held back. */
     void goOn() {
         network.heal(NEAR, FAR);
         network.heal(FAR, NEAR);
         near.settle();
     }
 
-    /** All connections between them break. */
+    /** Breaks all connections between the nodes. */
     void cut() {
         links.reset(NEAR, FAR);
         goOn();
     }
 
-    /** They find each other again. */
+    /** Lets the nodes reconnect. */
     void restore() {
         near.advance(2_000);
     }

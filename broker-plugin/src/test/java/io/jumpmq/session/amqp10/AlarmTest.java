@@ -50,7 +50,7 @@ class AlarmTest {
     }
 
     @Test
-    void anIdleSessionsWindowShutsAndReopens() {
+    void anIdleSessionsWindowClosesAndReopens() {
         talk.fill(2);
         raiseAlarm();
         assertThat(window()).isZero();
@@ -164,7 +164,7 @@ class AlarmTest {
     }
 
     @Test
-    void aSessionThatOnlyManagesStaysOpen() {
+    void aManagementOnlySessionKeepsItsWindowOpen() {
         raiseAlarm();
         talk.attachManagement(0);
         assertThat(window()).isEqualTo(SessionFlow.UNLIMITED);
@@ -220,7 +220,7 @@ class AlarmTest {
     }
 
     @Test
-    void anOrphanWhosePermissionIsWithdrawnIsCountedAsDropped() {
+    void aClosedConnectionsWaitingMessageIsCountedAsDroppedIfItsPermissionIsWithdrawn() {
         talk.fill(0);
         raiseAlarm();
         talk.publish(9, Conversation.EMPTY_MESSAGE);

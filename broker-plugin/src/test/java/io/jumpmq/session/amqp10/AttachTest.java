@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The answer to an attach states what is in force, and a request that would cost messages is refused. */
+/** The answer to an attach states the settings in effect, and a request that could lose messages is refused. */
 class AttachTest {
     private Conversation talk;
 
@@ -53,7 +53,7 @@ class AttachTest {
         return Arguments.of(text, address, with);
     }
 
-    static Stream<Arguments> unsupported() {
+    static Stream<Arguments> unsupportedSourceFeaturesAreRefused() {
         return Stream.of(
                 request("browsing", "/queues/q", source -> source.setDistributionMode(Symbol.valueOf("copy"))),
                 request("browsing", "new", source -> source.setDistributionMode(Symbol.valueOf("copy"))),
@@ -72,7 +72,7 @@ class AttachTest {
 
     @ParameterizedTest
     @MethodSource
-    void unsupported(String text, String address, Consumer<Source> with) {
+    void unsupportedSourceFeaturesAreRefused(String text, String address, Consumer<Source> with) {
         talk.fill(3);
         attach(address, with);
         assertThat(talk.last(Attach.class).getSource()).isNull();
@@ -84,7 +84,7 @@ class AttachTest {
     }
 
     @Test
-    void aSourceIsAnsweredWithWhatIsInForce() {
+    void aSourceIsAnsweredWithTheSettingsInEffect() {
         attach(
                 "/queues/q",
                 filter(Symbol.valueOf("rabbitmq:stream-offset-spec"), "first").andThen(source -> {
@@ -145,7 +145,7 @@ class AttachTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aDetachIsAnsweredInKind(boolean closed) {
+    void aDetachIsAnsweredWithTheSameClosedFlag(boolean closed) {
         talk.fill(1);
         for (int round = 0; round < 2; round++) {
             talk.say(FrameClient.consumer(0, Conversation.QUEUE, false));

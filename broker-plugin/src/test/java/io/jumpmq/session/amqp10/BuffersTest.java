@@ -83,7 +83,7 @@ class BuffersTest {
     }
 
     @Test
-    void uploadsThatWaitLeaveRoomForASmallerOne() throws Exception {
+    void waitingUploadsLeaveMemoryForASmallerOne() throws Exception {
         Conversation first = new Conversation();
         takeAllBut(3L * FRAMES * FRAME_BYTES, first.node.broker().memory().connections());
         List<Upload> uploads = new ArrayList<>();

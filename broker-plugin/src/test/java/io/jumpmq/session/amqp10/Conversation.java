@@ -30,7 +30,10 @@ import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.apache.qpid.proton.message.Message;
 
-/** One session of a {@link FrameClient} with a node that has the queue "q". After each step the node has come to rest. */
+/**
+ * One session of a {@link FrameClient} with a node that has the queue "q". After each step, the node has run all its
+ * tasks.
+ */
 final class Conversation {
     static final String QUEUE = "q";
     static final byte[] EMPTY_MESSAGE = {0, 0x53, Sections.DATA, (byte) 0xa0, 0};
@@ -60,7 +63,7 @@ final class Conversation {
         done.join();
     }
 
-    /** Forgets what was heard, and sends a frame. */
+    /** Clears the received frames, and sends a frame. */
     void say(Object body) {
         say(0, body, new byte[0]);
     }
@@ -71,7 +74,7 @@ final class Conversation {
         listen();
     }
 
-    /** Forgets what was heard, and lets the broker's timers run. */
+    /** Clears the received frames, and lets the broker's timers run. */
     void pause() {
         heard.clear();
         node.advance(100);
@@ -92,7 +95,7 @@ final class Conversation {
         assertThat(node.failures()).isEmpty();
     }
 
-    /** The frames of a type that the last step brought. */
+    /** The frames of one type that the broker sent in the last step. */
     <B> List<B> heard(Class<B> type) {
         return heard.stream().filter(type::isInstance).map(type::cast).toList();
     }
@@ -145,7 +148,7 @@ final class Conversation {
         return message(body, message -> {});
     }
 
-    /** A flow for the session, from a client that has seen so many transfers. */
+    /** A session flow from a client that has received this many transfers. */
     static Flow window(int seen, long window) {
         Flow flow = new Flow();
         flow.setNextIncomingId(UnsignedInteger.valueOf(FIRST_TRANSFER + seen));
@@ -155,7 +158,7 @@ final class Conversation {
         return flow;
     }
 
-    /** The same with credit for a link, counted from the link's first delivery. */
+    /** Adds link credit to a flow, counted from the link's first delivery. */
     static Flow credit(Flow flow, int handle, int credit) {
         flow.setHandle(UnsignedInteger.valueOf(handle));
         flow.setDeliveryCount(UnsignedInteger.ZERO);

@@ -27,8 +27,9 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Links of one session with random credit, drains and settlements, in any order of what happens in the broker: none is ever sent
- * more than it allows, no session more than its window, what is drained is answered, and nothing is left behind in the end.
+ * The links of one session get random credit, drains and settlements, while the broker's tasks run in random order. No
+ * link may exceed its credit, and no session its window. Every drain must be answered, and no message may be left at
+ * the end.
  */
 class CreditTest {
     private static final int SEEDS = 400;
@@ -37,12 +38,12 @@ class CreditTest {
     private static final int FRAME_BYTES = 512;
     private static final String QUEUE = "q";
 
-    /** What the client knows of a link. */
+    /** The client's view of a link. */
     private static final class LinkModel {
         final int handle;
         final boolean settled;
 
-        /** How many deliveries there may be in all, by what the broker has heard. */
+        /** The total number of deliveries that the client has allowed the broker. */
         long limit;
 
         long delivered;
@@ -65,7 +66,9 @@ class CreditTest {
         final List<LinkModel> links = new ArrayList<>();
         final List<Long> unsettled = new ArrayList<>();
 
-        /** How many transfers there may be in all: what the client thinks of, and what the broker has heard. */
+        /**
+         * The total number of allowed transfers: the client's own value, and the value that it has sent to the broker.
+         */
         long window = 1 << 20;
 
         long toldWindow = window;
@@ -73,7 +76,9 @@ class CreditTest {
         long published;
         long taken;
 
-        /** Whether clients never take credit back: then the queue has handed out nothing that nobody wanted. */
+        /**
+         * Whether the client never reduces credit. The queue then never hands out a message that the link cannot send.
+         */
         final boolean generous;
 
         Story(long seed) throws Exception {
@@ -106,7 +111,7 @@ class CreditTest {
                     flow(link, kept + random.nextInt(8), random.nextInt(4) == 0);
                 }
                 case 4 -> settle();
-                case 5 -> window = transfers + random.nextInt(6); // It is told with the next flow.
+                case 5 -> window = transfers + random.nextInt(6); // The next flow tells the broker.
                 default -> client.full(random.nextBoolean());
             }
             for (int steps = random.nextInt(12); steps > 0; steps--) {
@@ -141,7 +146,7 @@ class CreditTest {
 
         void flow(LinkModel link, long credit, boolean drain) {
             client.full(false);
-            hear(); // By the rules that held until now.
+            hear(); // Checks pending frames against the old limits.
             toldWindow = Math.max(window, transfers);
             link.limit = link.delivered + credit;
             link.draining = drain;
@@ -203,7 +208,7 @@ class CreditTest {
             }
         }
 
-        /** The broker gives credit back: the deliveries that there might have been count as if they had been. */
+        /** Handles the answer to a drain, in which the unused credit counts as deliveries. */
         private void onFlow(Flow flow) {
             LinkModel link = links.get(flow.getHandle().intValue());
             if (link.draining) {
@@ -217,7 +222,7 @@ class CreditTest {
             return node.vhost().requireQueue(QUEUE).port().figures();
         }
 
-        /** Everybody takes what there is, until there is nothing. */
+        /** Lets all links consume until the queue is empty. */
         void end() {
             window = 1 << 20;
             for (LinkModel link : links) {
@@ -261,7 +266,7 @@ class CreditTest {
     }
 
     @Test
-    void theMostCreditThatThereIsCounts() throws Exception {
+    void theLargestCreditValueIsHonoured() throws Exception {
         Story story = new Story(0);
         story.publish(5);
         story.flow(story.links.get(0), 0xffffffffL, false);
@@ -276,7 +281,7 @@ class CreditTest {
     }
 
     @Test
-    void aDrainIsAnsweredBehindWhatTheWindowHeldBack() throws Exception {
+    void aDrainIsAnsweredAfterTheTransfersThatTheWindowHeldBack() throws Exception {
         Story story = new Story(0);
         LinkModel link = story.links.get(0);
         story.publish(5);

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DeliveryCountTest {
     private Conversation talk;
 
-    /** The first delivery from a quorum queue, whose dead letters go to "q", has arrived. */
+    /** Receives the first delivery from a quorum queue whose dead letters go to "q". */
     @BeforeEach
     void deliver() throws Exception {
         talk = new Conversation();
@@ -70,7 +70,7 @@ class DeliveryCountTest {
     }
 
     @Test
-    void theAnnotationCountsReturnsAndTheHeaderFailures() {
+    void theAnnotationCountsAllReturnsAndTheHeaderCountsOnlyFailures() {
         expectCounts(after(Released.getInstance()), 1, 0);
         expectCounts(after(new Modified()), 2, 0);
         expectCounts(after(failed()), 3, 1);
@@ -78,7 +78,7 @@ class DeliveryCountTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 2})
-    void aDeadLetterKeepsItsFailuresAndTheRejectionIsOne(int failures) {
+    void aDeadLetterKeepsItsFailureCountIncludingTheRejection(int failures) {
         for (int i = 0; i < failures; i++) {
             after(failed());
         }

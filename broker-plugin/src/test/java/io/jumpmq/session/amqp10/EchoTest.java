@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A flow that asks for one gets one, which says how things are. */
+/** A flow with the echo flag is answered with the current state. */
 class EchoTest {
     private static final String QUEUE = "q";
     private static final byte[] EMPTY_BODY = {0, 0x53, Sections.DATA, (byte) 0xa0, 0};
@@ -25,7 +25,7 @@ class EchoTest {
     private SimulatedNode node;
     private FrameClient client;
 
-    /** Handle 0 publishes, handle 1 consumes; ours are the other way round. */
+    /** The client's handle 0 publishes and its handle 1 consumes. The broker's handles are the other way round. */
     @BeforeEach
     void connect() throws Exception {
         node = FrameClient.node(Simulation.inOrder(1_700_000_000_000L), QUEUE);
@@ -63,7 +63,7 @@ class EchoTest {
     }
 
     @Test
-    void ofASessionAndOfItsLinks() {
+    void anEchoReportsTheStateOfTheSessionOrLink() {
         flow(1, 0, 10, 0, false);
         assertThat(client.hear()).isEmpty();
         publish(0);
@@ -74,7 +74,7 @@ class EchoTest {
         Flow session = client.hear(Flow.class);
         assertThat(session.getHandle()).isNull();
         assertThat(session.getNextIncomingId().intValue()).isEqualTo(2);
-        assertThat(session.getNextOutgoingId().intValue()).isEqualTo(3); // It begins with 1.
+        assertThat(session.getNextOutgoingId().intValue()).isEqualTo(3); // The broker's ids begin with 1.
         assertThat(session.getEcho()).isFalse();
 
         flow(1, 2, 5, 2, true);
@@ -90,9 +90,9 @@ class EchoTest {
         assertThat(publisher.getLinkCredit().intValue()).isEqualTo(PublishingLink.MAX_CREDIT - 2);
     }
 
-    /** The client did not know of two deliveries when it asked. */
+    /** Two deliveries were in flight when the client sent its flow. */
     @Test
-    void countsWhatIsOnItsWay() {
+    void anEchoCountsDeliveriesInFlight() {
         flow(1, 0, 10, 0, false);
         publish(0);
         publish(1);
@@ -104,7 +104,7 @@ class EchoTest {
     }
 
     @Test
-    void ofALinkThatHasEndedOnlyTheSession() {
+    void anEchoForADetachedLinkReportsOnlyTheSession() {
         long id = node.vhost().requireQueue(QUEUE).id();
         var deleted =
                 node.broker().commands().administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, QUEUE, id)));

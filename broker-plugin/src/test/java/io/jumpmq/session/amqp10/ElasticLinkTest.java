@@ -65,7 +65,7 @@ class ElasticLinkTest {
     }
 
     @Test
-    void thePropertiesOfAnAttachNameAndWeighItsMember() {
+    void attachPropertiesSetTheMemberIdAndWeight() {
         attach(0, "x-member-id", "pod-0");
         attach(1, "x-member-id", Symbol.valueOf("pod-1"));
         attach(2, "x-weight", UnsignedByte.valueOf((byte) 200));

@@ -40,7 +40,10 @@ import org.apache.qpid.proton.amqp.transport.SenderSettleMode;
 import org.apache.qpid.proton.codec.ReadableBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A client of a {@link SimulatedNode} that says what a test says, frame by frame, and follows no rules of its own. */
+/**
+ * A raw AMQP 1.0 client of a {@link SimulatedNode}. It sends exactly the frames that a test gives it, and enforces no
+ * protocol rules.
+ */
 final class FrameClient implements ConnectionOutput, ConnectionListener {
     private final SimulatedNode node;
     private final Loop loop;
@@ -53,7 +56,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
     private boolean closing;
     private boolean closed;
 
-    /** How large its frames may be. */
+    /** The client's maximum frame size. */
     long maxFrameBytes = 131_072;
 
     FrameClient(SimulatedNode node, long id, ConnectionSettings settings) {
@@ -74,7 +77,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         this.machine = new ProtocolNegotiation(List.of(new Amqp10()), context, chosen -> machine = chosen);
     }
 
-    /** A node that keeps nothing, with a queue. */
+    /** Creates a node without a store, which has one queue. */
     static SimulatedNode node(Simulation simulation, String queue) throws IOException {
         return node(simulation, queue, QueuePlacement.HERE);
     }
@@ -98,7 +101,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         return node;
     }
 
-    // What it says.
+    // Sending.
 
     /** Logs in as guest, opens the connection and begins a session on channel 0, without waiting for answers. */
     FrameClient open() {
@@ -110,7 +113,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         return opening(open -> open.setMaxFrameSize(UnsignedInteger.valueOf(maxFrameBytes)));
     }
 
-    /** Likewise, with anything else that it says of itself. */
+    /** The bytes of the opening handshake. The argument can modify the open frame. */
     static ByteBuf opening(Consumer<Open> with) {
         ByteBuf opening = Unpooled.buffer().writeLong(Amqp10.SASL_HEADER);
         SaslInit init = new SaslInit();
@@ -180,7 +183,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         say(frame);
     }
 
-    /** Bytes arrive, and are looked at before anything else happens. */
+    /** Passes bytes to the connection, which decodes them before any other task runs. */
     void say(ByteBuf bytes) {
         if (!closed) {
             unread.writeBytes(bytes);
@@ -201,7 +204,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         }
     }
 
-    /** Whether a socket would not be read now. */
+    /** Whether the broker has stopped reading the socket. */
     boolean isPaused() {
         boolean[] isPaused = new boolean[1];
         loop.run(() -> isPaused[0] = machine.isPaused());
@@ -218,14 +221,14 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         }
     }
 
-    // What it hears.
+    // Receiving.
 
-    /** The next eight bytes. */
+    /** Reads a protocol header of eight bytes. */
     long header() {
         return out.readLong();
     }
 
-    /** What came since it was asked last; frames of SASL and headers are taken out first. */
+    /** The frames received since the last call. Protocol headers and SASL frames are consumed first. */
     List<FrameCodec.Frame> hear() {
         List<FrameCodec.Frame> frames = new ArrayList<>();
         while (out.isReadable()) {
@@ -240,7 +243,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         return frames;
     }
 
-    /** The last thing of a kind that was heard; there is one. */
+    /** The last received frame body of this type, which must exist. */
     <B> B hear(Class<B> type) {
         return hear().stream()
                 .map(FrameCodec.Frame::body)
@@ -282,7 +285,7 @@ final class FrameClient implements ConnectionOutput, ConnectionListener {
         reads = false;
     }
 
-    /** Its socket takes nothing more, or does again. */
+    /** Sets whether the client's socket refuses further output. */
     void full(boolean now) {
         if (full && !now && !closed) {
             full = false;

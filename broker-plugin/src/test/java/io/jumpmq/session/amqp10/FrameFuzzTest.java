@@ -30,8 +30,8 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Conversations without any sense, some of their octets changed: whatever a client sends, before its login or behind it, the
- * answer is one of the protocol's and well formed, nothing is left behind, and nobody else notices.
+ * Plays random, partly corrupted conversations. For any input, before or after the login, the answers must be valid and
+ * well formed, no state may be left behind, and other clients must be unaffected.
  */
 class FrameFuzzTest {
     private static final int CONVERSATIONS = 3_000;
@@ -41,7 +41,7 @@ class FrameFuzzTest {
     private final SplittableRandom random = new SplittableRandom(20261218);
 
     @Test
-    void whateverComesIsAnsweredAsTheProtocolSays() throws Exception {
+    void fuzzedInputGetsValidAnswers() throws Exception {
         int opened = 0;
         for (int i = 0; i < CONVERSATIONS; i += PER_NODE) {
             SimulatedNode node = FrameClient.node(Simulation.inOrder(1_700_000_000_000L), QUEUE);
@@ -64,7 +64,7 @@ class FrameFuzzTest {
         assertThat(opened).as("connections that got beyond their login").isGreaterThan(CONVERSATIONS / 2);
     }
 
-    /** Returns whether the client was let in. */
+    /** Plays one conversation, and returns whether the login succeeded. */
     private boolean converse(SimulatedNode node, int id) {
         FrameClient client = new FrameClient(node, id, ConnectionSettings.DEFAULT);
         ByteBuf bytes = FrameClient.opening(random.nextInt(4) == 0 ? 512 : 131_072);

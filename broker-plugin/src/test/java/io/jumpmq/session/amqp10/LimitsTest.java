@@ -29,7 +29,7 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Everything that a client may have much of has an end, and what is beyond it ends no more than it has to. */
+/** Every resource that a client can use has a limit, and exceeding it ends only the smallest possible scope. */
 class LimitsTest {
     private static final String QUEUE = "q";
     private static final long SECOND = 1_000;
@@ -70,7 +70,7 @@ class LimitsTest {
     }
 
     @Test
-    void theClientIsToldWhatItMayHave() {
+    void openAndBeginAnnounceTheLimits() {
         List<Object> said = client.hear().stream().map(FrameCodec.Frame::body).toList();
         Open open =
                 (Open) said.stream().filter(Open.class::isInstance).findFirst().orElseThrow();
@@ -83,7 +83,7 @@ class LimitsTest {
     }
 
     @Test
-    void aSessionBeyondTheLastEndsTheConnection() {
+    void aSessionBeyondChannelMaxEndsTheConnection() {
         for (int channel = 1; channel < OpenConnection.MAX_SESSIONS; channel++) {
             say(channel, FrameClient.begin(10));
         }
@@ -97,7 +97,7 @@ class LimitsTest {
     }
 
     @Test
-    void aUserMayHaveFewerSessions() {
+    void aUsersChannelLimitAppliesToSessions() {
         var limited = node.broker()
                 .commands()
                 .administer(List.of(
@@ -111,7 +111,7 @@ class LimitsTest {
     }
 
     @Test
-    void aLinkBeyondTheLastEndsItsSession() {
+    void aLinkBeyondHandleMaxEndsItsSession() {
         say(0, FrameClient.consumer(OpenConnection.MAX_LINKS, QUEUE, false));
         expect(client.hear(End.class).getError(), "amqp:connection:framing-error", "handle 256 exceeds handle-max 255");
         say(1, FrameClient.begin(10));
@@ -119,14 +119,14 @@ class LimitsTest {
     }
 
     @Test
-    void aTransferOverNoLinkEndsItsSession() {
+    void aTransferOnAnUnattachedHandleEndsItsSession() {
         say(0, transfer(0, false));
         expect(client.hear(End.class).getError(), "amqp:session:unattached-handle", "handle 0");
         assertThat(client.isClosed()).isFalse();
     }
 
     @Test
-    void soDoesCreditForNoLink() {
+    void aFlowOnAnUnattachedHandleEndsItsSession() {
         Flow flow = new Flow();
         flow.setIncomingWindow(UnsignedInteger.ONE);
         flow.setNextOutgoingId(UnsignedInteger.ZERO);
@@ -159,7 +159,7 @@ class LimitsTest {
     }
 
     @Test
-    void whatHasNoWayIsRejectedWhereEachMessageSaysItsOwn() {
+    void aMessageWithoutAnAddressOnAnAnonymousLinkIsRejected() {
         say(0, FrameClient.publisher(0, null));
         client.say(0, transfer(0, false), EMPTY_BODY);
         node.settle();
@@ -172,10 +172,10 @@ class LimitsTest {
         expect(
                 client.hear(Detach.class).getError(),
                 "amqp:invalid-field",
-                "must have a 'to' address"); // There is no other way to tell.
+                "must have a 'to' address"); // A settled transfer can be refused only by a detach.
     }
 
-    /** Opens a connection alone. */
+    /** Sends only an open frame, and expects this error. */
     private void expectRefused(Consumer<Open> with, String condition, String text) {
         FrameClient other = new FrameClient(node, 2, ConnectionSettings.DEFAULT);
         other.say(FrameClient.opening(with));
@@ -188,7 +188,7 @@ class LimitsTest {
     }
 
     @Test
-    void whatCannotBeAgreedOnEndsTheConnection() {
+    void anUnacceptableOpenEndsTheConnection() {
         expectRefused(
                 open -> open.setMaxFrameSize(UnsignedInteger.valueOf(511)),
                 "amqp:frame-size-too-small",
@@ -201,7 +201,7 @@ class LimitsTest {
     }
 
     @Test
-    void aConnectionMoreThanAUserMayHaveIsRefused() {
+    void aConnectionBeyondTheUsersLimitIsRefused() {
         var limited = node.broker()
                 .commands()
                 .administer(List.of(
@@ -212,7 +212,7 @@ class LimitsTest {
     }
 
     @Test
-    void aFrameThatIsTooLongEndsTheConnectionBeforeItIsThere() {
+    void anOversizedFrameEndsTheConnectionBeforeItHasArrived() {
         client.hear();
         client.say(Unpooled.buffer().writeInt(131_073).writeByte(2).writeByte(0).writeShort(0));
         node.settle();
@@ -241,7 +241,7 @@ class LimitsTest {
     }
 
     @Test
-    void creditComesAgainAsMessagesDo() {
+    void aPublishersCreditIsRenewedAsItsMessagesArrive() {
         client.say(FrameClient.publisher(0, "/queues/" + QUEUE));
         node.settle();
         assertThat(client.hear(Flow.class).getLinkCredit().intValue()).isEqualTo(PublishingLink.MAX_CREDIT);
@@ -261,7 +261,7 @@ class LimitsTest {
     }
 
     @Test
-    void aSilentClientIsGivenUpAfterTwiceItsIdleTimeOut() {
+    void aSilentClientIsClosedAfterTwiceItsIdleTimeOut() {
         pass(client, 119 * SECOND);
         assertThat(client.isClosed()).isFalse();
         pass(client, 3 * SECOND);
@@ -270,7 +270,7 @@ class LimitsTest {
     }
 
     @Test
-    void aConsumerThatTakesTooLongLosesItsLinkAndWhatItHad() {
+    void aConsumerThatTimesOutLosesItsLinkAndItsDeliveries() {
         FrameClient slow = new FrameClient(
                         node, 2, new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 5_000, true))
                 .open();
@@ -304,7 +304,7 @@ class LimitsTest {
     }
 
     @Test
-    void whoSkipsTheLoginIsToldThatThereIsOne() {
+    void aClientThatSkipsSaslReceivesTheSaslHeader() {
         FrameClient stranger = new FrameClient(node, 4, ConnectionSettings.DEFAULT);
         stranger.say(Unpooled.buffer().writeLong(Amqp10.HEADER));
         node.settle();

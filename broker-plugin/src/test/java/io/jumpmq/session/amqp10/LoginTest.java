@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients log in by the mechanisms of AMQP 0-9-1, and by no other. */
+/** AMQP 1.0 clients log in with the same SASL mechanisms as AMQP 0-9-1 clients. */
 class LoginTest {
     private SimulatedNode node;
     private FrameClient client;
@@ -60,13 +60,13 @@ class LoginTest {
     }
 
     @Test
-    void byATable() {
+    void amqplainWithAnInitialResponseSucceeds() {
         init("AMQPLAIN", table("guest"));
         assertThat(client.hear(SaslOutcome.class).getCode()).isEqualTo(SaslCode.OK);
     }
 
     @Test
-    void byATableThatIsAskedFor() {
+    void amqplainAfterAChallengeSucceeds() {
         init("AMQPLAIN", null);
         client.hear(SaslChallenge.class);
         SaslResponse response = new SaslResponse();
@@ -76,14 +76,14 @@ class LoginTest {
     }
 
     @Test
-    void notWithAnotherPassword() {
+    void aWrongPasswordIsRefused() {
         init("AMQPLAIN", table("other"));
         assertThat(client.hear(SaslOutcome.class).getCode()).isEqualTo(SaslCode.AUTH);
         assertThat(client.isClosed()).isTrue();
     }
 
     @Test
-    void notWithoutOne() {
+    void anonymousIsRefusedIfItWasNotOffered() {
         init("ANONYMOUS", "guest".getBytes(UTF_8));
         assertThat(client.hear(SaslOutcome.class).getCode()).isEqualTo(SaslCode.AUTH);
         assertThat(client.log()).containsExactly("login refused: mechanism ANONYMOUS was not offered");

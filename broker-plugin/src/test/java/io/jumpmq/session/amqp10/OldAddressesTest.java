@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The addresses of RabbitMQ 3, switched off and on. */
+/** The address format of RabbitMQ 3, disabled and enabled. */
 class OldAddressesTest {
     private static final String QUEUE = "q";
 
@@ -52,7 +52,7 @@ class OldAddressesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"new", "/queue/new", "/amq/queue/q", "/exchange/amq.direct/key", "/topic/key"})
-    void areRefusedWhenSwitchedOff(String address) {
+    void oldAddressesAreRefusedWhenDisabled(String address) {
         FrameClient client = connect(false);
         client.say(FrameClient.publisher(0, address));
         expectRefused(client);
@@ -65,7 +65,7 @@ class OldAddressesTest {
     }
 
     @Test
-    void neitherMayAMessageHaveOne() {
+    void anOldAddressInAMessageIsRefusedWhenDisabled() {
         FrameClient client = connect(false);
         client.say(FrameClient.publisher(0, null));
         send(client, 0, "/queues/q");
@@ -78,7 +78,7 @@ class OldAddressesTest {
     }
 
     @Test
-    void allOthersWorkWithoutThem() {
+    void currentAddressesWorkWhenOldOnesAreDisabled() {
         FrameClient client = connect(false);
         client.say(FrameClient.publisher(0, "/exchanges/amq.direct/key"));
         client.say(FrameClient.publisher(1, "/management"));
@@ -99,7 +99,7 @@ class OldAddressesTest {
         node.settle();
     }
 
-    /** Properties with nothing but where it goes, and an empty body. */
+    /** A message with only a {@code to} property and an empty body. */
     private static byte[] message(String to) {
         byte[] address = to.getBytes(UTF_8);
         ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -24,7 +24,7 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What operators permit, see and end. */
+/** Permissions, monitoring and forced closes of AMQP 1.0 connections. */
 class OversightTest {
     private static final String QUEUE = "q";
     private static final byte[] EMPTY_BODY = {0, 0x53, Sections.DATA, (byte) 0xa0, 0};

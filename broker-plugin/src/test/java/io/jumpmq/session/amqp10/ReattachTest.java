@@ -22,7 +22,7 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients attach links again under their old names, some before they have answered the end of the old ones. */
+/** Clients attach links again under their old names, sometimes before they have answered the broker's detach. */
 class ReattachTest {
     private static final String QUEUE = "q";
     private static final String NAME = "L1";
@@ -107,7 +107,7 @@ class ReattachTest {
         return disposition;
     }
 
-    /** Has a message go to the queue over a link of its own, and hears it delivered. */
+    /** Publishes a message over a separate link, and returns its delivery. */
     private Transfer deliver() {
         int handle = 100 + published;
         client.say(FrameClient.publisher(handle, "/queues/" + QUEUE));
@@ -117,7 +117,7 @@ class ReattachTest {
     }
 
     @Test
-    void aConsumersNameIsFreeBeforeItHasAnsweredTheEnd() {
+    void aConsumersLinkNameIsFreeBeforeItHasAnsweredTheDetach() {
         say(named(FrameClient.consumer(0, QUEUE, false)));
         say(credit(0));
         Transfer old = deliver();
@@ -147,7 +147,7 @@ class ReattachTest {
     }
 
     @Test
-    void soIsAPublishersHoweverOftenItWasRefused() {
+    void aPublishersLinkNameIsFreeHoweverOftenItWasRefused() {
         delete();
         for (int handle = 0; handle < 3; handle++) {
             say(named(FrameClient.publisher(handle, "/queues/" + QUEUE)));
@@ -166,7 +166,7 @@ class ReattachTest {
     }
 
     @Test
-    void theNameOfALinkThatGoesOnIsInUse() {
+    void theNameOfAnAttachedLinkIsInUse() {
         say(named(FrameClient.consumer(0, QUEUE, false)));
         say(named(FrameClient.consumer(1, QUEUE, false)));
         assertThat(client.hear(End.class).getError().getDescription()).isEqualTo("link name 'L1' is in use");

@@ -38,7 +38,7 @@ class ReturnedDeliveriesTest {
     private Conversation talk;
     private int connections = 1;
 
-    /** The queue has two messages. The first failure of one sends it to the queue "q". */
+    /** Creates a queue with two messages. A message's first failure dead-letters it to the queue "q". */
     @BeforeEach
     void fill() throws IOException {
         talk = new Conversation();
@@ -90,7 +90,7 @@ class ReturnedDeliveriesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"link", "session", "connection"})
-    void anOrderlyEndCountsNothing(String what) {
+    void anOrderlyEndCountsNoFailure(String what) {
         end(worker(Map.of()), what, null);
 
         assertThat(worker(Map.of()).received())
@@ -100,7 +100,7 @@ class ReturnedDeliveriesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"link", "session", "connection"})
-    void afterAnEndWithAnErrorOnlyASuspectThatIsAloneFails(String what) {
+    void anEndWithAnErrorCountsAsAFailureOnlyForAMessageThatWasDeliveredAlone(String what) {
         ErrorCondition error = new ErrorCondition(AmqpError.INTERNAL_ERROR, "crashed");
         end(worker(Map.of()), what, error);
         Conversation second = worker(Map.of());

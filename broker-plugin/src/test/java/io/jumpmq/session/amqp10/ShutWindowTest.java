@@ -17,7 +17,7 @@ import org.apache.qpid.proton.amqp.transport.Transfer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A client whose session takes no more transfers hears all the same that a link or the session has ended. */
+/** A client whose session window is closed still learns that a link or the session has ended. */
 class ShutWindowTest {
     private static final String QUEUE = "q";
     private static final int MESSAGES = 5;
@@ -26,7 +26,7 @@ class ShutWindowTest {
     private SimulatedNode node;
     private FrameClient client;
 
-    /** It has credit for ten messages, and a window for two. */
+    /** The client has credit for ten messages, and a window for two. */
     @BeforeEach
     void fillTheWindow() throws Exception {
         node = FrameClient.node(Simulation.inOrder(1_700_000_000_000L), QUEUE);
@@ -65,7 +65,7 @@ class ShutWindowTest {
     }
 
     @Test
-    void theRestComesWhenItOpens() {
+    void theRemainingMessagesArriveWhenTheWindowOpens() {
         flow(3, 1);
         assertThat(transfers()).isEqualTo(1);
         flow(4, 100);
@@ -73,7 +73,7 @@ class ShutWindowTest {
     }
 
     @Test
-    void aLinkEnds() {
+    void aDetachArrivesWhileTheWindowIsClosed() {
         long id = node.vhost().requireQueue(QUEUE).id();
         var deleted =
                 node.broker().commands().administer(List.of(new Command.DeleteQueue(SimulatedNode.VHOST, QUEUE, id)));
@@ -84,7 +84,7 @@ class ShutWindowTest {
     }
 
     @Test
-    void aSessionEndsAndGivesBackWhatItHad() {
+    void aSessionEndsAndRequeuesItsDeliveries() {
         client.say(FrameClient.consumer(OpenConnection.MAX_LINKS, QUEUE, false));
         node.settle();
         assertThat(client.hear(End.class).getError()).isNotNull();

@@ -21,10 +21,10 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** What the firehose tells of messages of AMQP 1.0 is for clients of 0-9-1: it has lists and tables in its headers. */
+/** The firehose traces AMQP 1.0 messages in a form for AMQP 0-9-1 clients, with lists and tables in the headers. */
 class TraceTest {
     @Test
-    void theFirehoseTellsAllOfAMessageOfAmqp10() throws Exception {
+    void theFirehoseTracesAllPartsOfAnAmqp10Message() throws Exception {
         SimulatedNode node = new SimulatedNode(
                 Simulation.inOrder(0),
                 new NodeStorage.Volatile(),

@@ -131,7 +131,7 @@ class UnsignedFieldsTest {
     }
 
     @Test
-    void creditThatShrinksBelowWhatIsInFlightIsNone() {
+    void creditThatShrinksBelowWhatIsInFlightIsZero() {
         talk.fill(30);
         consume(false, "0");
         talk.say(Conversation.credit(Conversation.window(0, 10), 0, 20));

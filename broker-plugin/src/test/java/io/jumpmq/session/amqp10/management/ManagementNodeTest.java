@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Requests and responses as messages, with a whole broker behind the node. */
+/** Sends management requests as messages to a management node on a whole broker. */
 class ManagementNodeTest {
     private final List<String> log = new ArrayList<>();
     private SimulatedNode node;
@@ -97,9 +97,8 @@ class ManagementNodeTest {
         assertThat(node.failures()).isEmpty();
     }
 
-    // A client.
+    // The test's client.
 
-    /** What a response says. */
     private record Response(int status, @Nullable Object body) {
         @SuppressWarnings("unchecked")
         Map<String, Object> map() {
@@ -211,11 +210,11 @@ class ManagementNodeTest {
                 .containsExactly(
                         "purged queue 'q 1+/' in vhost '/' with 0 ready messages",
                         "deleted queue 'q 1+/' in vhost '/' with 0 ready messages");
-        expect(200, "DELETE", "/queues/q", null); // As if it had been there.
+        expect(200, "DELETE", "/queues/q", null); // Deleting a missing queue succeeds.
     }
 
     @Test
-    void anExclusiveQueueIsItsConnectionsOwn() {
+    void anExclusiveQueueBelongsToItsConnection() {
         expect(201, "PUT", "/queues/mine", Map.of("exclusive", true));
         ManagementNode other = connect(2);
         assertThat(ask(other, "DELETE", "/queues/mine", null).status()).isEqualTo(400);
@@ -237,7 +236,7 @@ class ManagementNodeTest {
 
         Response none = ask("GET", "/bindings?src=ring&dstq=q%201&key=1", null);
         assertThat(none.body()).isEqualTo(List.of());
-        expect(204, "DELETE", "/bindings/src=ring;dstq=q%201;key=1;args=", null); // Is not there any more.
+        expect(204, "DELETE", "/bindings/src=ring;dstq=q%201;key=1;args=", null); // This binding no longer exists.
         assertThat(bindings()).hasSize(1);
         expect(204, "DELETE", "/bindings/src=ring;dstq=q%201;key=3;args=", null);
         assertThat(bindings()).isEmpty();
@@ -283,11 +282,11 @@ class ManagementNodeTest {
     }
 
     @Test
-    void aTokenIsTaken() {
+    void aTokenUpdateIsAccepted() {
         expect(204, "PUT", "/auth/tokens", new Binary("token".getBytes(UTF_8)));
     }
 
-    // Mistakes.
+    // Errors.
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -312,7 +311,8 @@ class ManagementNodeTest {
             400 | GET    | /bindings?src=x&key=                |         | a binding requires a source, a binding key, and either a destination queue or a destination exchange
             403 | GET    | /bindings?src=&dstq=q&key=          |         | operation not permitted on the default exchange
             """)
-    void mistakesAreAnsweredWithWhatIsWrong(int status, String method, String to, @Nullable String field, String why) {
+    void anInvalidRequestIsAnsweredWithTheReason(
+            int status, String method, String to, @Nullable String field, String why) {
         String value = to.equals("/exchanges/amq.direct") ? "topic" : "red";
         Object body = method.equals("GET") || method.equals("DELETE")
                 ? null
@@ -333,7 +333,7 @@ class ManagementNodeTest {
     }
 
     @Test
-    void whatIsBoundHasToBeThere() {
+    void aBindingNeedsAnExistingSourceAndDestination() {
         assertThat(ask("POST", "/bindings", binding("1", Map.of())))
                 .isEqualTo(new Response(400, "no queue 'q 1' in vhost '/'"));
         expect(201, "PUT", "/queues/q%201", Map.of());
@@ -342,21 +342,21 @@ class ManagementNodeTest {
     }
 
     @Test
-    void anotherQueueOfTheSameNameIsAConflict() {
+    void anInequivalentRedeclarationIsAConflict() {
         expect(201, "PUT", "/queues/q", Map.of());
         expect(409, "PUT", "/queues/q", Map.of("durable", false));
         expect(409, "PUT", "/queues/q", Map.of("arguments", Map.of("x-max-length", 5)));
     }
 
     @Test
-    void anArgumentThatNamesAnExchangeIsText() {
+    void anArgumentThatNamesAnExchangeMustBeAString() {
         Map<String, Object> body = Map.of("arguments", Map.of("x-dead-letter-exchange", 5, "alternate-exchange", 5));
         expect(400, "PUT", "/queues/q", body);
         expect(400, "PUT", "/exchanges/x", body);
     }
 
     @Test
-    void aQueueTooManyIsForbidden() {
+    void aQueueBeyondTheLimitIsForbidden() {
         VhostLimits one = new VhostLimits(OptionalInt.empty(), OptionalInt.of(1));
         CompletableFuture<?> limited =
                 node.broker().commands().administer(List.of(new Command.SetVhostLimits("/", one)));
@@ -369,7 +369,7 @@ class ManagementNodeTest {
     }
 
     @Test
-    void whoMayNotIsToldSoBeforeAnythingHappens() {
+    void aRequestWithoutPermissionIsRefusedBeforeAnyChange() {
         node.broker()
                 .commands()
                 .submit(
@@ -401,7 +401,7 @@ class ManagementNodeTest {
     }
 
     @Test
-    void whatIsNoRequestIsNone() {
+    void bytesThatAreNotARequestAreASyntaxError() {
         for (String text : List.of("", "x", "\0Sw@")) {
             assertThatThrownBy(() -> management.request(text.getBytes(UTF_8), response -> {}))
                     .isInstanceOfSatisfying(
@@ -409,9 +409,9 @@ class ManagementNodeTest {
         }
     }
 
-    /** Requests some octets of which are others: each is answered, or refused as none. */
+    /** Each corrupted request is either answered or refused as malformed. */
     @Test
-    void whateverIsAskedHasAnAnswer() {
+    void fuzzedRequestsAreAnsweredOrRefused() {
         UUID id = new UUID(0, 0);
         Map<String, Object> arguments = Map.of("x-max-length", 5, "x-dead-letter-exchange", "amq.direct");
         List<byte[]> requests = List.of(

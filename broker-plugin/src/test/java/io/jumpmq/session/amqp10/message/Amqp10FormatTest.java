@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Reading, validating, routing and delivering AMQP 1.0 messages. */
 class Amqp10FormatTest {
     @Test
-    void theBareMessageLeavesByteForByte() {
+    void theBareMessageIsDeliveredByteForByte() {
         org.apache.qpid.proton.message.Message message = full();
         byte[] came = encoded(message);
         message.setHeader(null);
@@ -59,7 +59,7 @@ class Amqp10FormatTest {
     }
 
     @Test
-    void whatIsForTheBrokerIsRead() {
+    void theFieldsThatTheBrokerUsesAreRead() {
         Amqp10Format.Published published = read(encoded(full()));
         assertThat(published.to()).isEqualTo("/queues/q");
         assertThat(published.subject()).isEqualTo("subject");
@@ -73,7 +73,7 @@ class Amqp10FormatTest {
     }
 
     @Test
-    void whatAMessageDoesNotSayHasTheDefaults() {
+    void omittedFieldsHaveTheDefaults() {
         Amqp10Format.Published published = read(encoded(proton(data(""))));
         assertThat(published.to()).isNull();
         assertThat(published.subject()).isNull();
@@ -116,7 +116,7 @@ class Amqp10FormatTest {
     }
 
     @Test
-    void aClientIsToldWhereItWasPublishedAndHowOftenItCameBack() {
+    void aDeliveryCarriesItsExchangeRoutingKeyAndDeliveryCount() {
         org.apache.qpid.proton.message.Message message = full();
         message.setMessageAnnotations(new MessageAnnotations(
                 Map.of(Symbol.valueOf("x-mine"), 1, Symbol.valueOf("x-exchange"), "where it was before")));
@@ -162,7 +162,7 @@ class Amqp10FormatTest {
         assertThat(published(source).messageId()).isEqualTo("a\u00ff");
     }
 
-    /** Octets, and what is wrong with them. */
+    /** Each row has a message's octets and the expected error. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             00                                      | truncated message section
@@ -186,14 +186,17 @@ class Amqp10FormatTest {
             005370c003014040005375a000              | too many fields in a section
             005373c003015400005375a000              | expected an unsigned integer, got type code 0x54
             """)
-    void whatIsNoMessageIsRefused(String hex, String why) {
+    void aMalformedMessageIsRefused(String hex, String why) {
         assertThatThrownBy(() -> read(HexFormat.of().parseHex(hex)))
                 .hasMessage(why)
                 .isInstanceOfSatisfying(
                         AmqpException.class, e -> assertThat(e.reply()).isEqualTo(ReplyCode.SYNTAX_ERROR));
     }
 
-    /** A million levels: of lists, of descriptions, of descriptions' descriptions; and four billion items that take no room. */
+    /**
+     * A million levels of lists, of described types or of their descriptors; and an array of four billion zero-width
+     * items.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"list", "described", "descriptors", "array"})
     void hostileNestingIsRefusedAtOnce(String kind) {
@@ -224,7 +227,7 @@ class Amqp10FormatTest {
     }
 
     @Test
-    void whatIsNotTooDeepIsRead() {
+    void nestingWithinTheLimitIsRead() {
         Object nested = "deep";
         for (int i = 1; i < Values.MAX_DEPTH - 1; i++) {
             nested = List.of(nested);

@@ -72,7 +72,7 @@ class ConversionTest {
                         null));
     }
 
-    /** A value of AMQP 1.0, and the octets that it is in a table of 0-9-1. */
+    /** Each case has an AMQP 1.0 value and its encoding in an AMQP 0-9-1 table. */
     static Stream<Arguments> values() {
         return Stream.of(
                 Arguments.of(null, "56"),
@@ -156,7 +156,7 @@ class ConversionTest {
     }
 
     @Test
-    void whatAmqp091CannotHoldIsLeftOut() {
+    void valuesThatAmqp091CannotHoldAreLeftOut() {
         org.apache.qpid.proton.message.Message message = proton(data("body"));
         message.setUserId(new byte[] {(byte) 0xff});
         message.setReplyTo("x".repeat(256));
@@ -189,7 +189,7 @@ class ConversionTest {
     }
 
     @Test
-    void anIdThatIsNoShortTextBecomesAHeader() {
+    void anIdThatIsNotAShortStringBecomesAHeader() {
         org.apache.qpid.proton.message.Message message = proton(data("body"));
         byte[] bytes = {0, (byte) 0xff, 1};
         message.setMessageId(new Binary(bytes));
@@ -202,7 +202,7 @@ class ConversionTest {
     }
 
     @Test
-    void aBodyOfDataIsItsBytesAndAnyOtherIsEncoded() {
+    void aDataBodyBecomesItsBytesAndOtherBodiesStayEncoded() {
         Message text = published(proton(data("hello")));
         assertThat(text.in(BasicFormat.INSTANCE).body()).asString(UTF_8).isEqualTo("hello");
         assertThat(properties(text).type()).isNull();
@@ -263,7 +263,7 @@ class ConversionTest {
     }
 
     @Test
-    void whatIsNotSaidIsNotSaidThereEither() {
+    void absentPropertiesStayAbsentInAmqp10() {
         org.apache.qpid.proton.message.Message message = delivered(basic(MessageProperties.NONE, ""));
         assertThat(message.isDurable()).isFalse();
         assertThat(message.getProperties()).isNull();
@@ -272,7 +272,10 @@ class ConversionTest {
         assertThat(message.getHeader().getTtl()).isNull();
     }
 
-    /** A value in a table of 0-9-1 and what it is in AMQP 1.0; those that come back otherwise with what they are then. */
+    /**
+     * Each case has an encoded AMQP 0-9-1 field value, its AMQP 1.0 value, and its encoding after a round trip if that
+     * differs.
+     */
     static Stream<Arguments> fields() {
         return Stream.of(
                 Arguments.of("56", null, null),
@@ -311,7 +314,7 @@ class ConversionTest {
     }
 
     @Test
-    void decimalsKeepTheirPlaces() {
+    void decimalsKeepTheirScale() {
         for (String number : List.of("0.00", "-12.345", "2147483647", "0." + "0".repeat(254) + "1")) {
             FieldTable headers = FieldTable.of(Map.of("price", new BigDecimal(number)));
             Message theirs = basic(MessageProperties.ofHeaders(headers), "").in(Amqp10Format.INSTANCE);
@@ -339,7 +342,7 @@ class ConversionTest {
     }
 
     @Test
-    void aPayloadThatOnlySaysToBeEncodedIsData() {
+    void aPayloadFalselyMarkedAsAmqp10IsTreatedAsData() {
         MessageProperties properties = new MessageProperties(
                 null, null, null, null, null, null, null, null, null, null, "amqp-1.0", null, null, null);
         for (String body : List.of("", "no section", "\0\123\164")) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("JavaUtilDate") // Proton has no other timestamps.
 class DeathTest {
     @Test
-    void aDeadLetterHasTheSameBareMessageAndTellsItsDeaths() {
+    void aDeadLetterKeepsItsBareMessageAndGetsADeathHistory() {
         byte[] came = encoded(full());
         Message dead = published(came);
         Message first = DeadLetter.of(dead, DeathReason.EXPIRED, "q1", "dlx", null, 0, NOW)
@@ -78,7 +78,7 @@ class DeathTest {
     }
 
     @Test
-    void deathsAreTheSameInBothProtocols() {
+    void theDeathHistoryIsTheSameInBothProtocols() {
         FieldTable death = FieldTable.of(Map.of(
                 "count", 2L,
                 "reason", "expired",
@@ -90,7 +90,8 @@ class DeathTest {
         Message died = basic(Map.of("x-death", List.of(death)));
         Message theirs = died.in(Amqp10Format.INSTANCE);
         assertThat(properties(theirs).headers()).isEqualTo(died.header().headers());
-        // A queue that a message has died in is known again in either format, until a client publishes it anew.
+        // A queue in a message's death history is recognised in either format, until a client publishes the message
+        // again.
         Message dead = DeadLetter.of(died, DeathReason.EXPIRED, "q", "x", null, 0, NOW)
                 .message()
                 .in(Amqp10Format.INSTANCE);
@@ -104,7 +105,7 @@ class DeathTest {
     }
 
     @Test
-    void aDeadLetterWithAKeyOfItsOwnHasNoCopies() {
+    void aDeadLetterRoutingKeyRemovesTheCcHeader() {
         Message dead = basic(Map.of("CC", List.of("copy"))).in(Amqp10Format.INSTANCE);
         assertThat(dead.headers()).containsOnlyKeys("CC");
         assertThat(DeadLetter.of(dead, DeathReason.EXPIRED, "q", "dlx", null, 0, NOW)

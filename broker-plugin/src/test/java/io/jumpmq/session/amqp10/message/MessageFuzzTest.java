@@ -28,15 +28,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Messages that nobody has thought of, from seeds: none is lost on its way, and none is a surprise. */
+/** Random messages from seeds. Conversion must lose nothing, and no input may cause an unexpected exception. */
 @Tag("slow")
 class MessageFuzzTest {
     private static final byte[] KEY = "key".getBytes(UTF_8);
     private static final int LETTERS = 26;
 
-    /** From 0-9-1 to 1.0 and back, every property and every type of a header is the same. */
+    /** A round trip from 0-9-1 to 1.0 and back preserves every property and every header's type. */
     @Test
-    void whatComesBackIsWhatWasSent() {
+    void aRoundTripThroughAmqp10PreservesTheMessage() {
         for (long seed = 0; seed < 20_000; seed++) {
             Message message = new Chance(seed).message();
             Message there = message.in(Amqp10Format.INSTANCE);
@@ -51,9 +51,12 @@ class MessageFuzzTest {
         }
     }
 
-    /** Whatever octets change, a message is refused as one that is malformed, or all can be done with it that queues and clients do. */
+    /**
+     * A corrupted message is either refused as malformed, or supports every operation that queues and clients perform
+     * on it.
+     */
     @Test
-    void whateverComesIsRefusedOrAMessage() {
+    void aCorruptedMessageIsRefusedOrFullyUsable() {
         int taken = 0;
         int changed = 30_000;
         for (long seed = 0; seed < changed; seed++) {
@@ -102,7 +105,7 @@ class MessageFuzzTest {
         }
     }
 
-    /** What one seed makes up. */
+    /** Generates random values from one seed. */
     private static final class Chance {
         private final SplittableRandom random;
 
@@ -110,7 +113,7 @@ class MessageFuzzTest {
             random = new SplittableRandom(seed);
         }
 
-        /** Some octets are others, a part is missing, or is there twice. */
+        /** Corrupts bytes by changing some, or by removing or repeating a part. */
         byte[] changed(byte[] bytes) {
             int from = random.nextInt(bytes.length);
             int to = Math.min(bytes.length, from + random.nextInt(8));
@@ -136,7 +139,7 @@ class MessageFuzzTest {
             return all;
         }
 
-        /** A message of 0-9-1. */
+        /** A random AMQP 0-9-1 message. */
         Message message() {
             FieldTable headers = table(3, true);
             MessageProperties properties = new MessageProperties(
@@ -177,7 +180,7 @@ class MessageFuzzTest {
                     : "urn:uuid:" + new java.util.UUID(random.nextLong(), random.nextLong());
         }
 
-        /** Lists and tables are in headers of some names only. */
+        /** A random table. Only headers with certain names get lists and tables. */
         private FieldTable table(int depth, boolean isHeaders) {
             Map<String, @Nullable Object> fields = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i > 0; i--) {

@@ -64,7 +64,7 @@ final class TestMessages {
         return basic(MessageProperties.ofHeaders(FieldTable.of(headers)), "body");
     }
 
-    /** What a client of AMQP 1.0 is sent. */
+    /** The bytes that an AMQP 1.0 client receives. */
     static byte[] sent(Message message, boolean firstAcquirer, int deliveryCount) {
         Delivery delivery = new Delivery(message, 0, 1, firstAcquirer ? 0 : 1, deliveryCount);
         return Unpooled.wrappedBuffer(
@@ -73,7 +73,7 @@ final class TestMessages {
                 .array();
     }
 
-    /** The same, decoded. */
+    /** The decoded message that an AMQP 1.0 client receives. */
     static org.apache.qpid.proton.message.Message delivered(Message message) {
         byte[] bytes = sent(message.in(Amqp10Format.INSTANCE), true, 0);
         org.apache.qpid.proton.message.Message decoded = Proton.message();
@@ -81,7 +81,7 @@ final class TestMessages {
         return decoded;
     }
 
-    /** What a client of AMQP 0-9-1 is sent. */
+    /** The properties that an AMQP 0-9-1 client receives. */
     static MessageProperties properties(Message message) {
         return message.in(BasicFormat.INSTANCE).header().properties();
     }
