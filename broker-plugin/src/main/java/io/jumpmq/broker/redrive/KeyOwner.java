@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * led there last, and that ring's present choice decides. The other rings serve other subscribers. Any thread.
  */
 final class KeyOwner {
-    /** In place of a time: a ring has never led to the origin, as far as is known. */
+    /** The time value for a ring that has never led to the origin, as far as is known. */
     private static final long NEVER = -1;
 
-    /** In place of a time: a ring may have led to the origin before its history begins. */
+    /** The time value for a ring that may have led to the origin before its history begins. */
     private static final long BEFORE_HISTORY = 0;
 
     /**
@@ -41,7 +41,7 @@ final class KeyOwner {
             @Nullable ConsistentHashRouter ring,
             @Nullable String obstacle) {}
 
-    /** What the message passes from an exchange on, by the present bindings. */
+    /** The queues and rings that the message reaches from an exchange, by the current bindings. */
     private record Route(Set<String> queues, List<ConsistentHashRouter> rings) {}
 
     /** A ring sent the key to a destination that led to the origin, until this time. */

@@ -17,10 +17,10 @@ final class BarrierRounds {
 
     private static final long MAX_PAUSE_MILLIS = 4_000;
 
-    /** A burst is over, and the pause ends, when no ring has changed for one of so many parts of the pause. */
+    /** A burst is over, and the pause ends, when no ring has changed for the pause divided by this. */
     private static final long QUIET_PARTS = 16;
 
-    /** So many changes end the pause too, which keeps a queue far from its limit of unfinished changes. */
+    /** This many changes end the pause too, which keeps a queue far from its limit of unfinished changes. */
     private static final int MAX_CHANGES = 200;
 
     private final QueueContext context;

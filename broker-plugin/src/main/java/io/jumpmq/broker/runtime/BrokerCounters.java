@@ -8,7 +8,7 @@ import io.jumpmq.metrics.SocketCounters;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The node's counters, for statistics and metrics. Those of a loop are written on that loop; any thread may read. */
+/** The node's counters for statistics and metrics. Each loop writes its own, and any thread may read them. */
 public final class BrokerCounters {
     private final NodeCounters events = new NodeCounters();
     private final LongAdder deferredSettlements = new LongAdder();

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.runtime;
 
 /**
- * A message that its store cannot read any more.
+ * A message that the store can no longer read.
  *
  * @param queue the queue's id
- * @param position its place among all messages of its queue
- * @param file where it was found to be damaged
- * @param offset where in that file it began
+ * @param position its position in the queue
+ * @param file the damaged file
+ * @param offset where the message starts in that file
  */
 public record DamagedMessage(long queue, long position, String file, long offset) {}

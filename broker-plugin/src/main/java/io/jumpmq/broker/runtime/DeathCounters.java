@@ -7,24 +7,24 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Messages that left the queues of one loop unacknowledged. Written on that loop; another thread may read at any time.
- * Numbers only grow.
+ * Counts the messages that the queues of one loop have dead-lettered or dropped. That loop writes the counters, and any
+ * thread may read them.
  */
 public final class DeathCounters {
-    /** What becomes of a queue's dead messages. */
+    /** What a queue does with its dead messages. */
     public enum Strategy {
         /** They are dropped: there is no dead-letter exchange. */
         DISABLED,
         AT_MOST_ONCE,
         AT_LEAST_ONCE;
 
-        /** The name that interfaces use. */
+        /** The name in metrics. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** By reason and strategy: of quorum queues, and of all others. */
+    /** The counts by reason and strategy, each for quorum queues and for all other queues. */
     private final Map<DeathReason, Map<Strategy, long[]>> counts = new EnumMap<>(DeathReason.class);
 
     private long confirmed;
@@ -47,12 +47,12 @@ public final class DeathCounters {
         confirmed++;
     }
 
-    /** How many there were, of quorum queues or of all others. */
+    /** The count for quorum queues, or for all other queues. */
     public long of(boolean quorum, Strategy strategy, DeathReason reason) {
         return of(strategy, reason)[quorum ? 0 : 1];
     }
 
-    /** How many dead letters that must not get lost are safe. */
+    /** How many at-least-once dead letters their targets have confirmed. */
     public long ofConfirmed() {
         return confirmed;
     }

@@ -12,16 +12,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Times out the {@linkplain RingWait drains} of unreachable queues. While a queue of this node waits, the node probes all
- * draining queues of that virtual host, because a wait may be chained to any of them, through queues that are down or deleted.
- * On one event loop.
+ * Times out the {@linkplain RingWait ring waits} for unreachable queues. While a queue of this node waits, the node
+ * probes all queues of that virtual host that have lost keys, because a wait may be chained to any of them through
+ * queues that are down or deleted. It runs on one event loop.
  */
 public final class DrainProbes {
     private static final long POLL_MILLIS = 100;
     private static final long MAX_PROBE_MILLIS = 1_000;
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** Its times are those of {@link RingWaitTimeouts#clock}. */
+    /** The probing of one queue. Its times come from {@link RingWaitTimeouts#clock}. */
     private static final class Probe {
         long nextAt;
 
@@ -44,7 +44,7 @@ public final class DrainProbes {
         this.timeouts = new RingWaitTimeouts(context, loop);
     }
 
-    /** A queue that this node leads waits for a drain. From any loop. */
+    /** A queue that this node leads is held by a ring wait. Any loop may call it. */
     public void watch(Loop from, QueueRecord queue) {
         from.send(loop, this::add, queue);
     }

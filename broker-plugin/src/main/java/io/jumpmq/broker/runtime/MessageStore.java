@@ -12,9 +12,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** Where the node keeps messages. */
+/** The node's message store. */
 public interface MessageStore {
-    /** Keeps nothing. */
+    /** A store that keeps nothing. */
     MessageStore VOLATILE = new MessageStore() {
         @Override
         public ReplicaLog open(long queue, Loop ownerLoop, LogListener listener) {
@@ -43,7 +43,7 @@ public interface MessageStore {
 
         @Override
         public void clearLostData() {
-            // There is no mark.
+            // This store never marks data as lost.
         }
 
         @Override
@@ -93,7 +93,7 @@ public interface MessageStore {
     };
 
     /**
-     * The log of one queue. On the queue's loop, or before the loops run.
+     * Opens the log of one queue. Call it on the queue's loop, or before the loops run.
      *
      * @param queue its id
      * @param ownerLoop its loop
@@ -130,28 +130,28 @@ public interface MessageStore {
     /** Opens a backup of all that is flushed. Any thread but a loop's: it waits for the disk. */
     Backup backup() throws IOException;
 
-    /** Whether it cannot take more for now. Any thread. */
+    /** Why the store cannot accept more messages for now, if it cannot. Any thread may call it. */
     Congestion congestion();
 
     /** Sets what runs, on any thread, after {@link Congestion#DISK} has begun or ended. */
     void watchDiskAlarm(Runnable watcher);
 
-    /** How it stands, for operators. Any thread. */
+    /** The store's statistics. Any thread may call it. */
     StoreFigures figures();
 
-    /** Messages that it cannot read any more, the first thousand of them. Any thread. */
+    /** The first thousand unreadable messages. Any thread may call it. */
     List<DamagedMessage> damaged();
 
-    /** How many they are of one queue, by its id. Any thread. */
+    /** The number of unreadable messages of a queue, by its id. Any thread may call it. */
     int damaged(long queue);
 
-    /** Publishers wait while the disk has less than this left. Any thread. */
+    /** The free disk space below which publishers are blocked. Any thread may call it. */
     long diskLimitBytes();
 
     /**
-     * Has them wait at another limit, until the next start. Any thread.
+     * Sets that limit until the next start. Any thread may call it.
      *
-     * @throws IllegalArgumentException when there is no disk
+     * @throws IllegalArgumentException if the store has no disk
      */
     void limitDisk(long bytes);
 }

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * queue, so the key's new queue delivers it. On the catalog's loop.
  */
 public final class PauseWarnings {
-    /** One look at the queues serves all changes of this period. */
+    /** One check of the queues serves all changes of this period. */
     private static final long DELAY_MILLIS = 200;
 
     private record Ring(VirtualHost vhost, ExchangeRecord exchange, ConsistentHashRouter router) {}
@@ -33,7 +33,7 @@ public final class PauseWarnings {
     private final QueueContext context;
     private final Loop loop;
 
-    /** The rings that have changed since the last look, each with its state before that. */
+    /** The rings that have changed since the last check, each with its state before that. */
     private final Map<Ring, RingState<RingMember>> changed = new LinkedHashMap<>();
 
     PauseWarnings(QueueContext context) {
@@ -56,7 +56,7 @@ public final class PauseWarnings {
         from.send(loop, this::lookBack, queue);
     }
 
-    /** A queue is deleted, and its leader is about to stop. It will not be there for the next look. */
+    /** Checks a deleted queue now, because its leader stops before the next check. */
     void deleted(QueueRecord queue) {
         long count = context.queues().pausedKeys(queue).orElse(0);
         if (count > 0) {

@@ -25,13 +25,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings messages to the queues of one virtual host: finds these, counts, hands over, and collects what they answer. Whoever
- * publishes has one: channels of all protocols, operators, queues for their dead letters. Belongs to one loop.
+ * Routes messages in one virtual host, counts them, sends them to their queues and collects the answers. Each source of
+ * messages has one: channels of all protocols, the management API, and queues for their dead letters. It belongs to one
+ * loop.
  */
 public final class Publisher {
     /** Follows a publisher's messages until their queues have answered. */
     public interface Watcher {
-        /** Called for each message. Returns what is to receive its outcome; null: this one is not followed. */
+        /** Called for each message. Returns the receiver of its outcome, or null if it is not followed. */
         Publication.@Nullable Settlement watch();
 
         /** The footprint of the messages that wait for a new route has changed by this much. */
@@ -40,7 +41,10 @@ public final class Publisher {
 
     private static final QueuePort[] NO_QUEUES = {};
 
-    /** The {@link Publication#unconfirmed} of a message whose answer only a fence waits for: write-behind may take its time. */
+    /**
+     * The {@link Publication#unconfirmed} of a message whose answer only a fence waits for. It is high, so that
+     * write-behind may delay the message.
+     */
     private static final int UNAWAITED = 1 << 16;
 
     private final Catalog catalog;
@@ -53,7 +57,7 @@ public final class Publisher {
     private final VirtualHost.Routing routing = new VirtualHost.Routing();
     private final VirtualHost.Routing rerouting = VirtualHost.Routing.uncounted();
 
-    // Where the last message went, good for the same key while nothing has changed.
+    // The cached route of the last message, which is valid for the same key until the catalog changes.
     private @Nullable ExchangeRecord lastExchange;
     private byte @Nullable [] lastKey;
     private long lastVersion = -1;
@@ -81,9 +85,9 @@ public final class Publisher {
     }
 
     /**
-     * The queues of a message. The array is shared: nobody may write to it.
+     * Routes a message. The returned array is shared, and callers must not modify it.
      *
-     * @throws io.jumpmq.value.AmqpException when a CC or BCC header is not an array of strings
+     * @throws io.jumpmq.value.AmqpException if a CC or BCC header is not an array of strings
      */
     public QueuePort[] route(ExchangeRecord exchange, Message message) {
         long version = catalog.routingVersion();
@@ -103,7 +107,7 @@ public final class Publisher {
         return queues;
     }
 
-    /** As {@link #route}, for a message that nobody waits for: {@link VirtualHost#routeOrDrop}. */
+    /** As {@link #route}, for a message whose sender cannot receive an error: see {@link VirtualHost#routeOrDrop}. */
     public QueuePort[] routeOrDrop(ExchangeRecord exchange, Message message) {
         vhost.routeOrDrop(exchange, message, routing);
         return found(routing);
@@ -132,9 +136,9 @@ public final class Publisher {
     }
 
     /**
-     * Whether a transaction may use the route that it found at an earlier {@link Catalog#routingVersion}. Not if a ring may have
-     * moved the message's key since: the old queue may count as drained. A router always routes again, since its catalog may have
-     * been behind.
+     * Whether a transaction may use the route that it found at an earlier {@link Catalog#routingVersion}. It may not if
+     * a ring may have moved the message's key since, because the wait for the old queue may have ended. A router always
+     * routes again, since its catalog may have been behind.
      */
     public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
         if (routes.mayLag()) {
@@ -169,7 +173,7 @@ public final class Publisher {
         return sources;
     }
 
-    /** Counts a message that goes to so many queues, at least one. */
+    /** Counts a message that was routed to at least one queue. */
     public static void countRouted(ChannelCounters counters, ExchangeRecord exchange, int queues) {
         exchange.counters().routed(queues);
         counters.routed();
@@ -187,12 +191,12 @@ public final class Publisher {
         drops.count(DropReason.UNROUTABLE, exchange, mandatory || isNacked ? 0 : 1);
     }
 
-    /** As people call them. */
+    /** Returns the queues' names. */
     public static List<String> names(QueuePort[] queues) {
         return Arrays.stream(queues).map(QueuePort::name).toList();
     }
 
-    /** Hands a message over, and wants no answer. */
+    /** Sends a message without asking for an answer. */
     public void send(Message message, QueuePort[] queues) {
         Publication.Settlement watched = watcher.watch();
         if (watched == null) {
@@ -234,11 +238,11 @@ public final class Publisher {
     }
 
     /**
-     * Hands a message over to queues, and collects their answers.
+     * Sends a message to queues, and collects their answers.
      *
-     * @param sequenceNumber for whoever is told
+     * @param sequenceNumber passed on to the settlement
      * @param unconfirmed see {@link Publication#unconfirmed}
-     * @param settlement told when all have answered
+     * @param settlement called when all queues have answered
      */
     public void send(
             Message message,

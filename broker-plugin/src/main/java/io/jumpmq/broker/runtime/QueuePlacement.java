@@ -10,12 +10,12 @@ import io.jumpmq.broker.queue.stats.LinkFigures;
 import io.jumpmq.metrics.DropCounters;
 import java.util.Set;
 
-/** Where queues run. Asked on the catalog's loop. */
+/** Decides where queues run. It is called on the catalog's loop. */
 public interface QueuePlacement {
-    /** All run here. */
+    /** Runs all queues on this node. */
     QueuePlacement HERE = new QueuePlacement() {};
 
-    /** Gives it the parts of the node, once, before any queue is placed. */
+    /** Passes the node's services. It is called once, before any queue is placed. */
     default void attach(QueueContext node) {}
 
     /** The port of a new queue, for its whole life. */
@@ -26,7 +26,7 @@ public interface QueuePlacement {
     /** A queue has another leader, or other replicas. */
     default void changed(QueueRecord queue, QueueRegistry here) {}
 
-    /** A queue is gone. */
+    /** A queue was deleted. */
     default void deleted(QueueRecord queue, QueueRegistry here) {
         here.discard(queue);
     }
@@ -34,7 +34,7 @@ public interface QueuePlacement {
     /** Drops what it keeps for nodes that have left the cluster. */
     default void forgetDeparted() {}
 
-    /** Any thread. */
+    /** Any thread may call it. */
     default TransferLimits limits() {
         return TransferLimits.DEFAULT;
     }
@@ -49,7 +49,7 @@ public interface QueuePlacement {
         return 0;
     }
 
-    /** Where its broker and it count dropped messages. Asked once. */
+    /** The counters of dropped messages, which the broker shares with this placement. It is called once. */
     default DropCounters drops() {
         return new DropCounters();
     }
@@ -68,7 +68,7 @@ public interface QueuePlacement {
         return false;
     }
 
-    /** How it stands with what is published here to queues of another node. Any thread. */
+    /** The state of this node's publishes to the queues of another node. Any thread may call it. */
     default LinkFigures link(NodeId leaderNode) {
         return LinkFigures.NONE;
     }
@@ -78,10 +78,13 @@ public interface QueuePlacement {
         return "";
     }
 
-    /** Brings a direct reply, for which there is no queue, to the node where somebody waits for it, if that can be reached. On {@code from}. */
+    /** Sends a direct reply to the node of its address, if that node is reachable. Call it on {@code from}. */
     default void reply(Loop from, NodeId node, Message reply) {}
 
-    /** Asks a node whether somebody waits for direct replies at an address; nobody does if it cannot be reached. On {@code from}, and so is the answer. */
+    /**
+     * Asks a node whether a reply address is open. The answer is false if that node is unreachable. The call and the
+     * answer run on {@code from}.
+     */
     default void askForReplies(Loop from, NodeId node, String address, Receiver<Boolean> answer) {
         from.send(from, answer, false);
     }

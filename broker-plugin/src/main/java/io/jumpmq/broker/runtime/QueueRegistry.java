@@ -96,7 +96,7 @@ public final class QueueRegistry {
         newestQueue = Math.max(newestQueue, queue.site().id());
     }
 
-    /** A queue has a new epoch, or one change less to wait for. */
+    /** A queue has a new epoch, or one of its ring waits has ended. */
     public void ringWaitsChanged(QueueRecord queue) {
         RunningQueue leader = local.get(queue.site().id());
         if (leader != null) {
@@ -124,7 +124,7 @@ public final class QueueRegistry {
         return probes;
     }
 
-    /** A queue is gone. */
+    /** A queue was deleted. */
     public void deleted(QueueRecord queue) {
         pauses.deleted(queue);
         placement.deleted(queue, this);
@@ -176,7 +176,7 @@ public final class QueueRegistry {
 
     // Lookups.
 
-    /** A queue that runs here, by its id; null: none does. */
+    /** Returns a local queue by its id, or null. */
     public @Nullable QueueLeader localQueue(long id) {
         return local.get(id);
     }
@@ -225,12 +225,12 @@ public final class QueueRegistry {
         return placement != QueuePlacement.HERE;
     }
 
-    /** Where queues run, and the way to those of other nodes. */
+    /** Decides where queues run, and reaches those on other nodes. */
     public QueuePlacement placement() {
         return placement;
     }
 
-    // All local queues at once.
+    // Operations on all local queues.
 
     /**
      * Has the queues look for consumers that hang or limit their throughput. Call it every few seconds, from one thread at

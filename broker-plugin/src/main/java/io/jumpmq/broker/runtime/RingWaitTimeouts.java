@@ -17,9 +17,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The clock and the catalog commands of one watcher of {@linkplain RingWait drains}. On that watcher's loop.
+ * The clock and the catalog commands of one watcher of {@linkplain RingWait ring waits}. It runs on that watcher's
+ * loop.
  *
- * <p>Timeouts in a chain of drains do not add up. The first ends only the drains of its own queue, so that the healthy
+ * <p>Timeouts in a chain of waits do not add up. The first ends only the waits for its own queue, so that the healthy
  * queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first message, and a
  * second timeout ends the rest of the chain.
  */
@@ -27,7 +28,7 @@ public final class RingWaitTimeouts {
     /** A longer time between two polls is a pause of this node, and counts towards no timeout. */
     private static final long PAUSE_MILLIS = 1_000;
 
-    /** What a watcher knows of a queue that does not finish its drains. */
+    /** Why a queue does not settle the messages that others wait for. */
     public enum Obstacle {
         UNREACHABLE,
         STALLED,
@@ -58,14 +59,20 @@ public final class RingWaitTimeouts {
         polledMillis = loop.nowMillis();
     }
 
-    /** A drain outlasts its ring's deletion, and the policy that made the ring ordered. 0: it never times out. */
+    /**
+     * The timeout of a wait, or 0 for none. A wait outlasts its ring's deletion, and the policy that made the ring
+     * ordered.
+     */
     public static long timeoutMillis(VirtualHost vhost, RingWait ringWait) {
         ExchangeRecord ring = vhost.exchange(ringWait.exchange());
         RingOrdering ordering = ring == null ? null : ring.ordering();
         return (ordering == null ? RingOrdering.DEFAULT : ordering).timeoutMillis();
     }
 
-    /** Ends a queue's oldest drain if it is overdue, and with it the following ones of the same ring that are not chained. */
+    /**
+     * Ends a queue's oldest wait if it is overdue, and with it the following ones of the same ring that are not
+     * chained.
+     */
     public void check(VirtualHost vhost, QueueRecord losing, RingWait first, Obstacle obstacle, long since) {
         long timeout = timeoutMillis(vhost, first);
         boolean endsChain = vhost.ringWaits().followsTimeout(first);

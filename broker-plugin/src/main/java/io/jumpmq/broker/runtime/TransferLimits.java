@@ -1,7 +1,7 @@
 package io.jumpmq.broker.runtime;
 
 /**
- * The sizes of reads and windows in replication and failover. They are no settings: simulations choose small ones, so
+ * The sizes of reads and windows in replication and failover. They are not settings. Simulations choose small ones, so
  * that a few messages reach them.
  *
  * @param readMessages the most messages in one read for a catch-up or a resumption

@@ -14,20 +14,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue's interface for connections, operators and other queues. Behind it may be a queue of this node, or bytes on a
- * wire to another node's: what goes in and comes out are values, and consumers and deliveries are known by their
- * numbers.
+ * A queue's interface for connections, operators and other queues. The queue may run on this node or on another, so all
+ * arguments and results are values, and consumers and deliveries are identified by numbers.
  *
- * <p>Each call names the loop that it comes from. There its answer is received, in a call of its own. What one loop
- * asks takes effect in the order asked; a queue's replies to one loop arrive in order. Every question is answered: with
- * {@link QueueReply.Unreachable} when the queue cannot be reached, or could not be while the answer was awaited and the
- * outcome is unknown.
+ * <p>Each call names the calling loop, where its answer is received in a later call. The requests of one loop take
+ * effect in order, and the replies to one loop arrive in order. Every request is answered, with {@link
+ * QueueReply.Unreachable} if the queue cannot be reached or the outcome is unknown.
  */
 public interface QueuePort extends CreditSource {
-    /** How much may be on its way to a subscriber's socket, in bytes of {@link Message#footprint}. */
+    /** How much may be in flight to a subscriber's socket, in bytes of {@link Message#footprint}. */
     int WINDOW_BYTES = 256 << 10;
 
-    /** As the catalog has it. */
     String name();
 
     // Messages in.
@@ -49,26 +46,31 @@ public interface QueuePort extends CreditSource {
     // Messages out.
 
     /**
-     * Has a subscriber served. Answered with {@link Subscriber#subscribed}, before the first delivery.
+     * Adds a consumer. {@link Subscriber#subscribed} receives the answer before the first delivery.
      *
-     * @return the number of the consumer, this port's own
+     * @return the consumer's number, which is valid only for this port
      */
     long subscribe(Loop from, Subscription terms, Subscriber subscriber);
 
     /**
-     * A consumer may be delivered so many messages more; each delivery uses up one.
+     * Gives a consumer credit for this many more deliveries.
      *
-     * @param drain what cannot be used now, of earlier credit, too, comes back: {@link Subscriber#creditReturned}
+     * @param drain whether all credit that cannot be used now is returned through {@link Subscriber#creditReturned}
      */
     void credit(Loop from, long consumer, int count, boolean drain);
 
-    /** Has a consumer served by credit only, or by none. Answered with {@link Subscriber#creditRequired}. */
+    /**
+     * Sets whether a consumer needs credit for each delivery. {@link Subscriber#creditRequired} receives the answer.
+     */
     void requireCredit(Loop from, long consumer, boolean required);
 
     /** Changes a consumer's {@linkplain Subscription#prefetch prefetch limit}. It keeps the deliveries that it holds. */
     void setPrefetch(Loop from, long consumer, int prefetch);
 
-    /** So much of what was delivered to a consumer has been written to its socket: as much more may come. */
+    /**
+     * Reports that this many bytes of a consumer's deliveries have been written to its socket, which reopens its window
+     * by that much.
+     */
     void written(Loop from, long consumer, int bytes);
 
     /**
@@ -78,10 +80,10 @@ public interface QueuePort extends CreditSource {
      */
     void unsubscribe(Loop from, long consumer, Receiver<Long> ended);
 
-    /** Notes something on a message that is about to be given back: what it says before its body from then on. */
+    /** Replaces the header of a message that is about to be requeued. */
     void annotate(Loop from, Delivery delivery, MessageHeader header);
 
-    /** Settles a delivery; one that is not outstanding any more is left out. */
+    /** Settles a delivery. It is ignored if it is no longer outstanding. */
     void settle(Loop from, Settlement how, Delivery delivery);
 
     /** As {@link #settle(Loop, Settlement, Delivery)}, for several together: they are treated in the queue's order. */
@@ -98,30 +100,34 @@ public interface QueuePort extends CreditSource {
     }
 
     /**
-     * A channel closes: consumers leave and all that it has not settled is requeued, in one step. In two, other
-     * consumers would get what is ready before the older messages that come back. Deliveries that are still on their
-     * way to it have to be requeued when they arrive; the others wait for them.
+     * Removes the consumers of a closing channel and requeues its unsettled deliveries, in one step. In two steps,
+     * other consumers would get ready messages before the older requeued ones. Deliveries that are still in flight to
+     * the channel must be requeued when they arrive, and other consumers wait for them.
      *
-     * @param unsettled count as the deliveries of a worker that has died, unless the broker has interrupted it. Those
-     *     that return for another reason are settled right after this call, and the others wait for them too
+     * @param unsettled these count as the deliveries of a worker that has died, unless the broker has interrupted it.
+     *     Deliveries that return for another reason are settled right after this call, and other consumers wait for
+     *     those too
      * @param closed receives the number of requeued messages after this and any auto-delete, or once the outcome is
      *     unknown
      */
     void close(Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed);
 
-    /** Whether a consumer gets messages, and need not wait for another to leave. Any thread; a moment old. */
+    /**
+     * Whether a consumer is active, and not waiting for another to leave. Any thread may call it, and the result may be
+     * slightly stale.
+     */
     boolean serves(long consumer);
 
     /**
      * Fetches a message.
      *
-     * @param noAck it counts as settled with this
+     * @param noAck whether the message counts as acknowledged at once
      */
     void get(Loop from, boolean noAck, Receiver<QueueReply<Fetched>> answer);
 
     // The queue as a whole.
 
-    /** Drops all that is ready, or died and is kept; answers how many that were. */
+    /** Drops all ready messages and all dead ones that are still kept, and answers with their number. */
     void purge(Loop from, Receiver<QueueReply<Integer>> answer);
 
     /** A client has redeclared the queue, which restarts {@code x-expires}. */
@@ -155,7 +161,10 @@ public interface QueuePort extends CreditSource {
                                 : new QueueReply.Unreachable<>()));
     }
 
-    /** How it stands. Any thread; the numbers are a moment old, and need not be of the same moment. */
+    /**
+     * The queue's statistics. Any thread may call it. The numbers may be slightly stale, and need not be from the same
+     * moment.
+     */
     QueueFigures figures();
 
     /** This node's publishes that wait for the leader; none for a local queue. Any thread; some seconds old. */
@@ -169,9 +178,9 @@ public interface QueuePort extends CreditSource {
      */
     void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer);
 
-    /** The catalog has other rules for it. */
+    /** The queue's settings in the catalog have changed. */
     void settingsChanged(Loop from);
 
-    /** The catalog knows it no more: it goes, with its messages and consumers. */
+    /** The catalog has deleted the queue, so it drops its messages and cancels its consumers. */
     void deleted(Loop from);
 }

@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.port;
 
-/** What came of a question to a queue. */
+/** The result of a request to a queue. */
 public sealed interface QueueReply<R> {
-    /** It has answered. */
+    /** The queue has answered. */
     record Answered<R>(R value) implements QueueReply<R> {}
 
     /** The queue is unreachable. The request may or may not have taken effect. */
@@ -12,10 +12,10 @@ public sealed interface QueueReply<R> {
     record NotLeader<R>() implements QueueReply<R> {}
 
     /**
-     * The answer.
+     * Returns the answer.
      *
-     * @param queue whose, for people
-     * @throws QueueUnreachableException when there is none
+     * @param queue the queue's description for the error message
+     * @throws QueueUnreachableException if there is no answer
      */
     default R orThrow(Object queue) {
         if (this instanceof Answered<R> answered) {

@@ -7,7 +7,7 @@ import io.jumpmq.value.ReplyCode;
 public class QueueUnreachableException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
-    /** @param queue as people call it */
+    /** @param queue the queue's description for the error message */
     public QueueUnreachableException(Object queue) {
         super(
                 ReplyCode.NOT_FOUND,

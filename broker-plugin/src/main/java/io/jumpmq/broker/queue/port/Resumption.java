@@ -36,7 +36,7 @@ public record Resumption(
      * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
      */
     public record Claim(long epoch, long position, int consumer, int bucket) {
-        /** It was fetched, deferred or settled for good, or its consumer has left. */
+        /** The message was fetched, deferred or finally settled, or its consumer has left. */
         public static final int NO_CONSUMER = -1;
 
         /** A claim without a bucket. */
@@ -46,10 +46,11 @@ public record Resumption(
     }
 
     /**
-     * {@linkplain LeaderPort#suspend Suspended} consumers, by this leader's numbers, and the unsettled deliveries of their lane. The
-     * consumers leave without deleting an auto-delete queue. Deliveries that are claimed stay out; the others are released.
+     * {@linkplain LeaderPort#suspend Suspended} consumers, by this leader's numbers, and the unsettled deliveries of
+     * their lane. The consumers leave without deleting an auto-delete queue. Claimed deliveries stay unsettled, and the
+     * others are released.
      *
-     * @param deliveries those that the queue has not recorded under the holder
+     * @param deliveries the deliveries that the queue has not recorded under the holder
      */
     public record Replaced(
             List<Long> consumers,

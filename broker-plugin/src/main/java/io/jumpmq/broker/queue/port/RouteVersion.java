@@ -8,7 +8,7 @@ package io.jumpmq.broker.queue.port;
  * @param round identifies publishes of a router's loop that must stay in order: after refusing one, a node refuses all
  */
 public record RouteVersion(long epoch, long routedAt, long round) {
-    /** Needs no check. */
+    /** The route needs no check. */
     public static final long CURRENT = Long.MAX_VALUE;
 
     /** An earlier publish of the round was refused. This one must not overtake it after a failover. */
@@ -17,6 +17,6 @@ public record RouteVersion(long epoch, long routedAt, long round) {
     /** The round of a node's publishes. */
     public static final long NO_ROUND = 0;
 
-    /** Of a publish that cannot be routed again. */
+    /** The version of a publish that cannot be routed again. */
     public static final RouteVersion NONE = new RouteVersion(CURRENT, CURRENT, NO_ROUND);
 }

@@ -3,22 +3,25 @@ package io.jumpmq.broker.queue.port;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 
 /**
- * What becomes of a message that was delivered. If it returns to its queue, this says why, and the queue decides from
- * that whether it is delayed and whether it counts towards the delivery limit.
+ * How a delivery ends. If the message is requeued, the constant gives the reason, from which the queue decides whether
+ * to delay it and whether it counts towards the delivery limit.
  */
 public enum Settlement {
-    /** It is done with. */
+    /** The message is acknowledged and removed. */
     ACK,
     /** It is dead-lettered, or dropped. */
     REJECT,
     /** Its consumer reports that it has failed. It returns to its place, and is delivered again. */
     REQUEUE,
     /**
-     * It returns for a reason that has nothing to do with it, such as an operator's look, a shutdown or a failover. It
-     * is marked as redelivered, but is not delayed, and none of its counts rises.
+     * The message is requeued for a reason that is not its fault, such as an operator's inspection, a shutdown or a
+     * failover. It is marked as redelivered, but is not delayed, and none of its counts rises.
      */
     RELEASE,
-    /** Its consumer has finished with it and may receive another. The queue keeps it until one of the others follows. */
+    /**
+     * The consumer has finished with the message and may receive another. The queue keeps it until another settlement
+     * follows.
+     */
     DEFER,
     /** Its consumer gives it back without saying whether it has failed, or has let it time out. */
     NACK,

@@ -4,31 +4,31 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives a consumer's events from its queue, on the loop that {@linkplain QueuePort#subscribe subscribed}. */
 public interface Subscriber {
-    /** Why a queue serves a consumer no more. */
+    /** Why a queue has cancelled a consumer. */
     enum Cancellation {
         QUEUE_DELETED,
-        /** What was delivered is lost to its consumer: the queue delivers it again, to whom it can. */
+        /** The consumer can no longer settle its deliveries, and the queue will deliver them again. */
         QUEUE_UNREACHABLE,
         /** The queue has a new leader, so the consumer must subscribe again, and settle its deliveries soon. */
         QUEUE_MOVED
     }
 
-    /** What came of the request to subscribe; nothing else comes if it was not accepted. */
+    /** The result of the subscription. No other call follows unless it was accepted. */
     void subscribed(ConsumeOutcome outcome);
 
-    /** A message. Unless it need not be acknowledged, it is to be settled. */
+    /** Delivers a message, which must be settled unless the consumer uses automatic acknowledgement. */
     void delivered(Delivery delivery);
 
-    /** A message waits that only lacks credit. Said once for each time that credit was given. */
+    /** A message is ready, but the consumer has no credit. This is called at most once after each grant of credit. */
     void wantsCredit();
 
-    /** A drain has ended, and cancelled this much unused credit. */
+    /** An AMQP 1.0 drain request has ended, and has cancelled this much unused credit. */
     void creditReturned(int count);
 
-    /** Deliveries behind this one need credit, or no longer do. */
+    /** The deliveries after this call need credit, or no longer do. */
     void creditRequired(boolean required);
 
-    /** Nothing more will be delivered. What was may still be settled, to no effect. */
+    /** The consumer gets no more deliveries. Earlier ones may still be settled, without effect. */
     void cancelled(Cancellation why);
 
     /** The holder of its deliveries; null if it returns them itself. Constant, and read on any thread. */

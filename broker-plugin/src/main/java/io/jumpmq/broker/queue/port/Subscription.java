@@ -3,13 +3,13 @@ package io.jumpmq.broker.queue.port;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 
 /**
- * The terms on which a consumer is served.
+ * The options of a consumer.
  *
- * @param noAck messages count as acknowledged when they are delivered
- * @param exclusive it wants the queue for itself
- * @param prefetch how many messages it may have unsettled; 0: any number. Means nothing with {@code noAck}
+ * @param noAck whether messages count as acknowledged when they are delivered
+ * @param exclusive whether it must be the queue's only consumer
+ * @param prefetch the limit of unsettled deliveries; 0 for none. It is ignored with {@code noAck}
  * @param needsCredit whether each delivery needs {@linkplain QueuePort#credit credit}, of which there is none at first
- * @param priority messages go to those of the highest priority while these can take some; usually 0
+ * @param priority consumers of the highest priority get all messages while they have capacity; usually 0
  * @param member only an elastic queue reads it
  */
 public record Subscription(

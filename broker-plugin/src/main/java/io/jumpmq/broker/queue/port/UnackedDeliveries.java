@@ -6,9 +6,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a channel has delivered and not had acknowledged, by delivery tag. Tags count up, so this is a ring of places,
- * some of them emptied before their turn. A few that stay while many come and go are set aside, so that it takes memory for
- * what is there only.
+ * A channel's unacknowledged deliveries, by delivery tag. Tags are consecutive, so it is a ring buffer in which slots
+ * may be emptied out of order. A few deliveries that stay while many others pass are moved to a map, so that its memory
+ * follows the number of deliveries.
  */
 public final class UnackedDeliveries<T> {
     /** Receives the removed deliveries. */
@@ -16,17 +16,17 @@ public final class UnackedDeliveries<T> {
         void take(long tag, T delivery);
     }
 
-    /** By tag modulo its length, which is a power of two. */
+    /** Indexed by tag modulo the array's length, which is a power of two. */
     private @Nullable Object[] places = new Object[8];
 
-    /** Those of tags before {@link #oldest}. */
+    /** The deliveries with tags before {@link #oldest}. */
     private final NavigableMap<Long, T> aside = new TreeMap<>();
 
     private long oldest = 1;
     private long next = 1;
     private int count;
 
-    /** Nothing yet; the first tag is 1. */
+    /** Creates an empty buffer whose first tag is 1. */
     public UnackedDeliveries() {}
 
     /** The tag that the next {@link #add} or {@link #skip} will give. */
@@ -70,7 +70,7 @@ public final class UnackedDeliveries<T> {
         return count - aside.size();
     }
 
-    /** How many places there are. */
+    /** The number of slots. */
     int capacity() {
         return places.length;
     }
@@ -94,7 +94,7 @@ public final class UnackedDeliveries<T> {
         places = larger;
     }
 
-    /** Keeps a delivery again that was taken out, under its old tag. */
+    /** Puts a removed delivery back under its old tag. */
     public void putBack(long tag, T delivery) {
         if (tag < oldest) {
             aside.put(tag, delivery);
@@ -109,7 +109,7 @@ public final class UnackedDeliveries<T> {
         return tag < oldest ? aside.containsKey(tag) : tag < next && places[slot(tag)] != null;
     }
 
-    /** The delivery of this tag, which stays; null if it is not there. */
+    /** Returns the delivery with this tag without removing it; null if there is none. */
     @SuppressWarnings("unchecked")
     public @Nullable T get(long tag) {
         return tag < oldest ? aside.get(tag) : tag < next ? (T) places[slot(tag)] : null;
@@ -155,7 +155,7 @@ public final class UnackedDeliveries<T> {
         advance();
     }
 
-    /** Tells all deliveries, the oldest first. Nothing may be taken out or kept meanwhile. */
+    /** Visits all deliveries, the oldest first. The visitor must not add or remove any. */
     @SuppressWarnings("unchecked")
     public void forEach(Taker<? super T> visitor) {
         aside.forEach(visitor::take);
@@ -167,7 +167,7 @@ public final class UnackedDeliveries<T> {
         }
     }
 
-    /** Puts something in the place of a delivery that is there. */
+    /** Replaces an existing delivery. */
     public void replace(long tag, T delivery) {
         if (tag < oldest) {
             aside.put(tag, delivery);

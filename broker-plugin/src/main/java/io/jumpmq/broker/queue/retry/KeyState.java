@@ -33,7 +33,7 @@ public final class KeyState {
         this.sinceMillis = sinceMillis;
     }
 
-    /** As much of a key as is kept and listed. */
+    /** Cuts a key to the length that is kept and listed. */
     public static byte[] shortened(byte[] key) {
         return key.length > StuckKey.MAX_KEY_BYTES ? Arrays.copyOf(key, StuckKey.MAX_KEY_BYTES) : key;
     }

@@ -38,7 +38,7 @@ public final class Retries {
     private final PauseRecords pauses;
     private final Suspects suspects;
 
-    /** By id, the oldest first. */
+    /** The stuck keys by id, the oldest first. */
     private final Map<Long, KeyState> stuck = new LinkedHashMap<>();
 
     private final TreeSet<KeyState> scheduled = new TreeSet<>(BY_DUE_TIME);
@@ -155,7 +155,7 @@ public final class Retries {
         state.isUncounted = !failed;
     }
 
-    /** A message leaves the backlog for a consumer: gives it the counts that it had before it was paged out. */
+    /** Restores the counts that a message had before it was paged out, as it leaves the backlog for a consumer. */
     public void recall(QueueEntry entry) {
         suspects.recall(entry);
         KeyState state = failureOf(entry);
@@ -266,7 +266,7 @@ public final class Retries {
         List.copyOf(stuck.values()).forEach(this::save);
     }
 
-    // The table.
+    // The table of stuck keys.
 
     private KeyState stateOf(long id, byte[] key, long nowMillis) {
         KeyState state = stuck.get(id);

@@ -62,7 +62,7 @@ public final class Suspects {
     /** The unsettled trials. One that has timed out stays, so that its consumer can fill a batch before the next. */
     private final Map<QueueConsumer, Suspect> trials = new HashMap<>();
 
-    /** Those that have not timed out. Their consumers are held back. */
+    /** The trials that have not timed out. Their consumers are held back. */
     private final TreeSet<Suspect> running =
             new TreeSet<>(Comparator.<Suspect>comparingLong(suspect -> suspect.timeoutAtMillis)
                     .thenComparingLong(suspect -> suspect.position));
@@ -188,7 +188,7 @@ public final class Suspects {
         }
     }
 
-    /** Any thread. */
+    /** The memory that it takes. Any thread may call it. */
     long footprint() {
         return (long) byPosition.size() * SUSPECT_BYTES;
     }

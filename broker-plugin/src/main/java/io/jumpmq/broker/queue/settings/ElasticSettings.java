@@ -36,7 +36,7 @@ public record ElasticSettings(
         return Weights.scaleOf(operatorWeights.values());
     }
 
-    /** Balanced by keys. */
+    /** Settings with {@link Balance#KEYS}. */
     public ElasticSettings(
             int buckets,
             @Nullable String hashHeader,

@@ -5,25 +5,26 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of one queue, worked out from its arguments and the policies that apply to it.
+ * The settings of one queue, from its arguments and the policies that apply to it.
  *
- * @param quorum whether it follows a quorum queue's rules: delivery counts, two priorities, takeover by consumer priority
- * @param autoDelete goes away with its last consumer
+ * @param quorum whether it follows a quorum queue's rules: delivery counts, two priorities, takeover by consumer
+ *     priority
+ * @param autoDelete whether it is deleted when its last consumer leaves
  * @param messageTtlMillis how long a message may wait; 0 means that it must be delivered at once
- * @param expiresMillis how long the queue may stay unused before it goes away
- * @param maxLength most ready messages
- * @param maxLengthBytes most ready bytes, bodies only
- * @param overflow what happens beyond them
- * @param deadLetterExchange where messages go that are rejected, expire or are pushed out; null: nowhere
- * @param deadLetterRoutingKey null: they keep their own
- * @param deadLettersAtLeastOnce whether messages are kept until their dead letters are safe; else a dead letter that a
- *     queue refuses, or that leads nowhere, is lost
- * @param maxPriority 0: none; else priorities 0 to this
- * @param deliveryLimit how often a message may come back before it is dead-lettered; empty: as often as the server says,
- *     {@link Integer#MAX_VALUE}: any number of times
- * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty: as long as the server says,
- *     0: for ever
- * @param elastic null unless it spreads keys over its consumers
+ * @param expiresMillis how long the queue may stay unused before it is deleted
+ * @param maxLength the limit of ready messages
+ * @param maxLengthBytes the limit for the bodies of ready messages
+ * @param overflow what happens beyond those limits
+ * @param deadLetterExchange where rejected, expired and overflowing messages go; null to drop them
+ * @param deadLetterRoutingKey null to keep their own
+ * @param deadLettersAtLeastOnce whether messages are kept until their dead letters are safe; otherwise a refused or
+ *     unroutable dead letter is lost
+ * @param maxPriority the highest priority; 0 for a queue without priorities
+ * @param deliveryLimit how often a message may be requeued before it is dead-lettered; empty for the server's default,
+ *     {@link Integer#MAX_VALUE} for no limit
+ * @param consumerTimeoutMillis how long a consumer may take to acknowledge a delivery; empty for the server's default,
+ *     0 for no limit
+ * @param elastic null unless the queue is elastic
  */
 public record QueueSettings(
         boolean quorum,
@@ -111,7 +112,7 @@ public record QueueSettings(
         return elastic != null || retry.isEnabled();
     }
 
-    /** Whether they differ in nothing that is fixed when a queue is declared. */
+    /** Whether the other settings agree with these in everything that is fixed when a queue is declared. */
     public boolean mayBecome(QueueSettings next) {
         return durable == next.durable
                 && autoDelete == next.autoDelete

@@ -39,7 +39,7 @@ public record RetrySettings(
         return isEnabled() && type != (failed ? Type.RETURNED : Type.FAILED);
     }
 
-    /** The delay of a message with so many failures, including this one, and so many earlier delays. */
+    /** The delay of a message with this many failures, including the current one, and this many earlier delays. */
     public long delayMillis(int failures, int earlierDelays) {
         double factor = multiplier == LINEAR ? Math.max(1, failures) : Math.pow(multiplier, earlierDelays);
         return Math.min(maxMillis, (long) (minMillis * factor));

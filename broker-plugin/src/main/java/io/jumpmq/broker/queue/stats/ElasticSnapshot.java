@@ -108,7 +108,7 @@ public record ElasticSnapshot(
         return targets;
     }
 
-    /** The same for a user who may not read the queue's messages: the hot keys have no names. */
+    /** A copy without the names of the hot keys, for a user who may not read the queue's messages. */
     public ElasticSnapshot withoutKeys() {
         List<ElasticLoad.HotKey> unnamed = load.hotKeys().stream()
                 .map(hot -> new ElasticLoad.HotKey(null, hot.bucket(), hot.share()))

@@ -1,11 +1,11 @@
 package io.jumpmq.broker.queue.stats;
 
 /**
- * How it stands with what is published on this node to the queues of another one.
+ * The state of this node's publishes to the queues of one other node.
  *
  * @param unreceived sent, and not known to have arrived
- * @param unflushed sent by publishers that wait for an answer, and not known to be safe there
- * @param dropped how many messages were dropped because the node could not be reached and their publishers wanted no answer
+ * @param unflushed sent by publishers that wait for a confirm, and not known to be safe there
+ * @param dropped how many messages without confirms were dropped because the node was unreachable
  */
 public record LinkFigures(QueueLag unreceived, QueueLag unflushed, long dropped) {
     /** Nothing was published. */

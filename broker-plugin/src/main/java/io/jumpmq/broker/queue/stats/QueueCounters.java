@@ -4,8 +4,8 @@ import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.Arrays;
 
 /**
- * What a queue has done since it was created. Each number only grows. Written on the queue's loop; another thread may
- * read at any time and sees each number as it was a moment ago.
+ * A queue's cumulative counters. The queue's loop writes them. Any thread may read them, and may see slightly stale
+ * values.
  */
 public final class QueueCounters {
     private static final int NUMBERS = 17;
@@ -28,10 +28,9 @@ public final class QueueCounters {
     private long ids;
     private long windowMillis;
 
-    /** Of a queue that has done nothing yet. */
     public QueueCounters() {}
 
-    /** All {@link #numbers} of a queue elsewhere; some may be missing if its node knows fewer. */
+    /** Restores the counters from another node's {@link #numbers}. An older node may send fewer. */
     public static QueueCounters of(long[] numbers) {
         long[] all = Arrays.copyOf(numbers, NUMBERS);
         QueueCounters counters = new QueueCounters();
@@ -55,7 +54,7 @@ public final class QueueCounters {
         return counters;
     }
 
-    /** All of them, for another node to {@linkplain #of know}: each has its place for good. */
+    /** All counters as an array for {@link #of} on another node. A counter's index never changes. */
     public long[] numbers() {
         return new long[] {
             published,
@@ -137,7 +136,7 @@ public final class QueueCounters {
         }
     }
 
-    /** Messages that came in, those refused not counted. */
+    /** The messages that the queue has accepted. */
     public long published() {
         return published;
     }
@@ -157,22 +156,22 @@ public final class QueueCounters {
         return deliveredNoAck;
     }
 
-    /** Messages fetched one by one, to be acknowledged. */
+    /** The messages fetched by {@code basic.get} with acknowledgement. */
     public long got() {
         return got;
     }
 
-    /** Messages fetched one by one, not to be acknowledged. */
+    /** The messages fetched by {@code basic.get} without acknowledgement. */
     public long gotNoAck() {
         return gotNoAck;
     }
 
-    /** Attempts to fetch one when there was none. */
+    /** The {@code basic.get} requests that found no message. */
     public long getEmpty() {
         return getEmpty;
     }
 
-    /** How many of all deliveries and fetches were not the message's first. */
+    /** The deliveries and fetches that were redeliveries. */
     public long redelivered() {
         return redelivered;
     }

@@ -3,16 +3,16 @@ package io.jumpmq.broker.queue.stats;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a queue stands, for operators. The numbers are a moment old, and need not be of the same moment.
+ * A queue's statistics for operators. The numbers may be slightly stale, and need not be from the same moment.
  *
- * @param pagedOut how many of the ready ones are on the disk only
- * @param dead how many died and are kept until their dead letters are safe
- * @param deadBytes size of their bodies
- * @param heldBytes size of the bodies that take memory
- * @param persistent how many of all are persistent: they are there after a restart
- * @param persistentBytes size of their bodies
- * @param stopped whether it delivers nothing for a message that cannot be read any more
- * @param activeTag the single active consumer's, or the exclusive one's
+ * @param pagedOut the ready messages that are only on disk
+ * @param dead the dead messages that are kept until their dead letters are safe
+ * @param deadBytes the size of their bodies
+ * @param heldBytes the size of the bodies in memory
+ * @param persistent the number of persistent messages
+ * @param persistentBytes the size of their bodies
+ * @param stopped whether deliveries have stopped at an unreadable message
+ * @param activeTag the tag of the single active or the exclusive consumer
  */
 public record QueueFigures(
         int ready,

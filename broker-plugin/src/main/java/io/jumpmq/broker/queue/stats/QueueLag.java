@@ -1,15 +1,16 @@
 package io.jumpmq.broker.queue.stats;
 
 /**
- * What publishers of this node have sent to a queue elsewhere and wait to hear of: it may not be safe there yet.
+ * The messages that this node's publishers have sent to a queue on another node, and that are not yet known to be safe
+ * there.
  *
- * @param bytes what they take here while they wait
+ * @param bytes the memory that they take on this node
  * @param millis how long the oldest has waited
  */
 public record QueueLag(int messages, long bytes, long millis) {
     public static final QueueLag NONE = new QueueLag(0, 0, 0);
 
-    /** Both together. */
+    /** Combines two lags. */
     public QueueLag and(QueueLag other) {
         return new QueueLag(messages + other.messages, bytes + other.bytes, Math.max(millis, other.millis));
     }

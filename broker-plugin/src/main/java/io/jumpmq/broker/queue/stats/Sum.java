@@ -28,7 +28,7 @@ public sealed class Sum {
 
     /** The paged-out messages of one sequence. */
     public static final class PagedOut extends Sum {
-        /** Those of them that are persistent. */
+        /** The persistent messages among them. */
         public final Sum persistent = new Sum();
     }
 }

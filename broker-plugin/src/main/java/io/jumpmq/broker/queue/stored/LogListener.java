@@ -6,27 +6,27 @@ import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** What a log has to say to a queue. */
+/** Receives a log's answers for its queue. */
 public interface LogListener {
     /** Everything persistent up to and including this position is durable. On the queue's loop. */
     void durable(long position);
 
-    /** What was asked for with {@code MessageLog.load}. On any thread. */
+    /** Receives the result of {@code MessageLog.load}, on any thread. */
     void loaded(Loaded loaded);
 
     /** Compaction or a scan has found a live message unreadable. On the queue's loop. */
     default void damaged(long position) {}
 
     /**
-     * Some entries as the log has them.
+     * The result of a load.
      *
-     * @param ticket the one of the call
+     * @param ticket the ticket of the request
      * @param messages by position
-     * @param unreadable those among them that cannot be read any more; without any of either, there are no more
-     * @param stops whether the queue is to deliver nothing behind the unreadable one
+     * @param unreadable the entries that cannot be read. If both lists are empty, the log has no further entries
+     * @param stops whether the queue must deliver nothing behind an unreadable entry
      */
     record Loaded(int ticket, List<Stored> messages, List<Unreadable> unreadable, boolean stops) {
-        /** All could be read. */
+        /** A result without unreadable entries. */
         public Loaded(int ticket, List<Stored> messages) {
             this(ticket, messages, List.of(), false);
         }
@@ -68,7 +68,7 @@ public interface LogListener {
             int bucket) {
         public static final int NO_BUCKET = -1;
 
-        /** In place of a bucket: the entry is one of the queue's {@code StateRecords}, and not a message. */
+        /** The bucket value that marks an entry as one of the queue's {@code StateRecords}, and not a message. */
         public static final int STATE = 1 << 16;
 
         /** A message without a bucket. */
@@ -113,12 +113,12 @@ public interface LogListener {
         }
     }
 
-    /** One that died and is kept until its dead letter is safe. */
+    /** A dead message that is kept until its dead letter is safe. */
     record Died(long position, int bodyBytes) {}
 
     /** The ready messages of one priority: how many and the size of their bodies, in all and of the persistent ones. */
     record Group(int priority, int count, long bytes, int persistentCount, long persistentBytes) {
-        /** All are persistent. */
+        /** A group in which all messages are persistent. */
         public Group(int priority, int count, long bytes) {
             this(priority, count, bytes, count, bytes);
         }
@@ -154,7 +154,7 @@ public interface LogListener {
             this(first, last, seen, dead, ready, BucketedPositions.NONE, null, List.of());
         }
 
-        /** All ready messages have priority 0. */
+        /** For a queue in which all ready messages have priority 0. */
         public Recovered(long first, long last, int count, long bytes, long seen, List<Died> dead) {
             this(first, last, seen, dead, count == 0 ? List.of() : List.of(new Group(0, count, bytes)));
         }

@@ -6,7 +6,7 @@ package io.jumpmq.broker.queue.stored;
  * @param step rises with each turn in which that leader writes to the queue's log
  */
 public record Progress(long epoch, long step) implements Comparable<Progress> {
-    /** Of a replica that has recorded none. */
+    /** The progress of a replica that has recorded none. */
     public static final Progress NONE = new Progress(0, 0);
 
     @Override
