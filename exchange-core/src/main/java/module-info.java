@@ -1,4 +1,4 @@
-/** The consistent-hash ring: pure data and arithmetic, nothing of AMQP, files, sockets, threads or clocks. */
+/** The consistent-hash ring. It is pure data and arithmetic, without AMQP, files, sockets, threads or clocks. */
 module io.jumpmq.ring {
     requires com.dynatrace.hash4j;
     requires static transitive org.jspecify;

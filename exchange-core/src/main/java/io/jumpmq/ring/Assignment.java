@@ -35,7 +35,7 @@ public final class Assignment {
     /** How many absent members are remembered. Beyond that, the longest absent are forgotten. */
     public static final int MAX_ABSENT = 1_000;
 
-    /** In place of a member's index. */
+    /** Stands for "no member" where a member's index is expected. */
     static final int NONE = -1;
 
     /**
@@ -71,7 +71,7 @@ public final class Assignment {
     private final int[] homes;
     private final int[] overrides;
 
-    /** By member, how many buckets it owns. */
+    /** By member, the number of buckets that it owns. */
     private final int[] owned;
 
     private volatile @Nullable RingState<String> table;
@@ -89,7 +89,7 @@ public final class Assignment {
         }
     }
 
-    /** Without overrides, {@code overrides} may be empty. */
+    /** Applies the overrides to the owners. If there are none, {@code overrides} may be empty. */
     private static int[] overridden(int[] ownersByKeys, int[] overrides, List<Member> members) {
         int[] owners = overrides.length == 0 ? ownersByKeys : ownersByKeys.clone();
         for (int bucket = 0; bucket < overrides.length; bucket++) {

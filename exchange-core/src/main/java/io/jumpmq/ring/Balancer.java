@@ -49,7 +49,7 @@ public final class Balancer {
         final String id;
         final int weight;
 
-        /** What it can give away; empty unless it is overloaded. */
+        /** The buckets that the member can give away; empty unless it is overloaded. */
         final NavigableSet<Bucket> buckets =
                 new TreeSet<>(Comparator.comparingDouble(Bucket::load).thenComparingInt(Bucket::number));
 
@@ -57,7 +57,7 @@ public final class Balancer {
         double variance;
         double target;
 
-        /** Whether it has given or taken buckets. */
+        /** Whether the member has given or taken buckets. */
         boolean hasMoves;
 
         Member(Assignment.Member member) {

@@ -21,7 +21,7 @@ final class BucketSet {
         size++;
     }
 
-    /** Adds buckets that follow each other, behind all that there are. */
+    /** Appends consecutive buckets, which must be higher than all existing ones. */
     void append(int first, int count) {
         if (size + count > buckets.length) {
             buckets = Arrays.copyOf(buckets, Math.max(size + count, size * 2));

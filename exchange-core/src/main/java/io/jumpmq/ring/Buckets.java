@@ -3,8 +3,9 @@ package io.jumpmq.ring;
 import java.util.Arrays;
 
 /**
- * An immutable array from bucket to destination, kept in chunks: a change copies the chunks that it touches and the
- * spine, so that one bucket more or less costs microseconds at a million, while readers keep what they hold.
+ * An immutable array from bucket to destination, stored in chunks. A change copies only the chunks that it touches and
+ * the list of chunks, so adding or removing one bucket in a million takes microseconds, and readers keep their old
+ * version.
  */
 final class Buckets<D> {
     static final int CHUNK_SHIFT = 10;
@@ -27,12 +28,14 @@ final class Buckets<D> {
         return size;
     }
 
-    @SuppressWarnings("unchecked") // Only destinations are ever put in.
+    @SuppressWarnings("unchecked") // The chunks contain only destinations.
     D get(int bucket) {
         return (D) chunks[bucket >>> CHUNK_SHIFT][bucket & CHUNK_MASK];
     }
 
-    /** Whether both arrays hold the very same chunk number {@code chunk}, which both have: nothing in it can differ. */
+    /**
+     * Whether both arrays use the same object for this chunk, so that its contents are equal. Both must have the chunk.
+     */
     boolean sharesChunk(Buckets<D> other, int chunk) {
         return chunks[chunk] == other.chunks[chunk];
     }
@@ -41,7 +44,7 @@ final class Buckets<D> {
         return new Edit<>(this);
     }
 
-    /** A changed copy in the making. For one thread, and for one use. */
+    /** Builds a changed copy. It is not thread-safe, and can be used only once. */
     static final class Edit<D> {
         private final Object[][] original;
         private Object[][] chunks;
@@ -89,12 +92,12 @@ final class Buckets<D> {
             int tail = size & CHUNK_MASK;
             if (tail != 0) {
                 int last = kept.length - 1;
-                kept[last] = Arrays.copyOf(kept[last], tail); // No reference outlives its bucket.
+                kept[last] = Arrays.copyOf(kept[last], tail); // Drops references to removed destinations.
             }
             return new Buckets<>(kept, size);
         }
 
-        /** The chunk, copied unless this edit has done so before, with room for at least {@code room} buckets. */
+        /** Returns this edit's private copy of a chunk, with capacity for at least {@code room} buckets. */
         private Object[] own(int chunk, int room) {
             Object[] current = chunks[chunk];
             if (current == null) {
@@ -102,7 +105,7 @@ final class Buckets<D> {
             } else if (chunk < original.length && current == original[chunk]) {
                 chunks[chunk] = Arrays.copyOf(current, Math.max(current.length, room));
             } else if (current.length < room) {
-                chunks[chunk] = Arrays.copyOf(current, CHUNK); // Many short runs may follow; done() cuts the rest off.
+                chunks[chunk] = Arrays.copyOf(current, CHUNK); // Many short runs may follow; done() trims the excess.
             }
             return chunks[chunk];
         }

@@ -3,9 +3,9 @@ package io.jumpmq.ring;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** How a destination is written into a snapshot. Equal destinations, and only they, have equal bytes. */
+/** Encodes destinations for a snapshot. Two destinations must have equal bytes exactly if they are equal. */
 public interface DestinationCodec<D> {
-    /** Destinations that are names: UTF-8. Half characters are refused: replacing them would make two names one. */
+    /** Encodes names as UTF-8. Unpaired surrogates are refused, because replacing them could make two names equal. */
     DestinationCodec<String> TEXT = new DestinationCodec<>() {
         @Override
         public byte[] encode(String destination) {
@@ -27,16 +27,16 @@ public interface DestinationCodec<D> {
     };
 
     /**
-     * The destination's bytes.
+     * Encodes a destination.
      *
-     * @throws IllegalArgumentException when it cannot be written
+     * @throws IllegalArgumentException if it cannot be encoded
      */
     byte[] encode(D destination);
 
     /**
-     * The destination with these bytes.
+     * Decodes a destination.
      *
-     * @throws IllegalArgumentException when there is none
+     * @throws IllegalArgumentException if the bytes are not a valid destination
      */
     D decode(byte[] bytes);
 }

@@ -9,29 +9,32 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which share of all keys goes from whom to whom between two states of a ring: exact, not sampled.
+ * The exact shares of keys that move between destinations from one state of a ring to another. They are computed, not
+ * sampled.
  *
- * <p>Between n and m ≥ n buckets, a consistent hash leaves a key in its bucket with probability n/m and else puts it into
- * each of the m − n new buckets alike; from m to n it is the inverse. So a key is in bucket i before and in bucket j
- * after with probability 1/max(n, m) when i = j, 1/(n·m) when the larger one of the two exists on one side only, and 0
- * otherwise. All shares are whole multiples of 1/(n·m): the counts here are exact integers. Two states that hash
- * differently have nothing in common: then every pair has probability 1/(n·m).
+ * <p>When a ring grows from n to m buckets, a consistent hash leaves a key in its bucket with probability n/m, and
+ * otherwise puts it into any of the m − n new buckets with equal probability. Shrinking is the inverse. So the
+ * probability that a key moves from bucket i to bucket j is 1/max(n, m) if i = j, 1/(n·m) if the larger of the two
+ * buckets exists in only one state, and 0 otherwise. All shares are multiples of 1/(n·m), so this class counts in exact
+ * integers. If the two states use different hash algorithms, every pair of buckets has probability 1/(n·m).
  *
- * <p>An empty ring routes to nobody, which is written null.
+ * <p>An empty ring has no destination for any key, which is represented by null.
  */
 public final class Movement<D> {
-    /** One share of all keys: {@code from} and {@code to} differ, null is nobody, {@code share} is in (0, 1]. */
+    /**
+     * The keys that move between two different destinations. Null means no destination, and {@code share} is in (0, 1].
+     */
     public record Flow<D>(@Nullable D from, @Nullable D to, double share) {}
 
     private record Pair<D>(@Nullable D from, @Nullable D to) {}
 
-    /** What the whole key space counts as. */
+    /** The count that represents the whole key space. */
     private final long whole;
 
-    /** Buckets that exist before and after and change hands. */
+    /** The counts for buckets that exist in both states and change their owner. */
     private final Map<Pair<D>, Long> handedOver;
 
-    /** Buckets that exist on one side only: each one there exchanges one count with each on the other side. */
+    /** For the buckets that exist in only one state. Each exchanges one count with every bucket of the other state. */
     private final Map<@Nullable D, Long> spreadFrom;
 
     private final Map<@Nullable D, Long> spreadTo;
@@ -108,12 +111,15 @@ public final class Movement<D> {
         return share(whole - kept);
     }
 
-    /** The share of all keys that move from one destination to another, null being nobody; 0 when both are the same. */
+    /**
+     * The share of all keys that move from one destination to another; 0 if both are the same. Null means no
+     * destination.
+     */
     public double share(@Nullable D from, @Nullable D to) {
         return share(count(from, to));
     }
 
-    /** All flows, the largest first; equal ones in the order of the buckets. */
+    /** All flows, the largest first. Equal flows are in bucket order. */
     public List<Flow<D>> flows() {
         Map<Pair<D>, Long> counts = new LinkedHashMap<>(handedOver);
         spreadFrom.forEach((from, f) -> spreadTo.forEach((to, t) -> {

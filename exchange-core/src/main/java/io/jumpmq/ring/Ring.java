@@ -7,14 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ring of one consistent-hash exchange. A binding <em>is</em> the set of buckets that a destination owns, its
- * weight is their number; there is no list of bindings beside the array.
+ * The ring of one consistent-hash exchange. A binding <em>is</em> the set of buckets that a destination owns, and its
+ * weight is their number; there is no separate list of bindings.
  *
- * <p>Freed buckets leave no holes: from the highest on, each freed slot takes the array's last bucket and the array
- * shrinks by one. So the array depends on its history; it is copied and stored as it is, never rebuilt from weights.
- * The same commands in the same order give the same array everywhere.
+ * <p>Freed buckets leave no holes. Starting with the highest, each freed slot takes the array's last bucket, and the
+ * array shrinks by one. The array therefore depends on its history: it is copied and stored as it is, never rebuilt
+ * from weights. The same commands in the same order give the same array everywhere.
  *
- * <p>One thread at a time may change a ring. Any thread may read {@link #state()}, one volatile read, and route on it.
+ * <p>One thread at a time may change a ring. Any thread may call {@link #state()}, which is one volatile read, and
+ * route on the result.
  *
  * @param <D> a destination: immutable, with {@code equals} and {@code hashCode}
  */
@@ -25,20 +26,20 @@ public final class Ring<D> {
     /** The largest number of buckets in one ring. */
     public static final int MAX_BUCKETS = 1 << 24;
 
-    /** The largest epoch: more changes than there can ever be. What claims to have had more would soon overflow. */
+    /** The largest epoch. No real ring reaches it, and a higher one would soon overflow. */
     public static final long MAX_EPOCH = 1L << 62;
 
-    /** Where each destination's buckets are: read off the array, kept so that freeing one need not search a million. */
+    /** Each destination's buckets. This index is derived from the array, so that freeing a bucket needs no search. */
     private final Map<D, BucketSet> owned = new HashMap<>();
 
     private volatile RingState<D> state;
 
-    /** An empty ring. */
+    /** Creates an empty ring. */
     public Ring(HashAlgorithm algorithm) {
         this(RingState.empty(algorithm));
     }
 
-    /** A ring that goes on from {@code state}, such as a restored one. */
+    /** Creates a ring that continues from {@code state}, such as a restored one. */
     public Ring(RingState<D> state) {
         this.state = state;
         int[] next = {0};
@@ -52,13 +53,13 @@ public final class Ring<D> {
         return state;
     }
 
-    /** How many buckets the destination owns; 0 when it is not bound. For the writer only. */
+    /** How many buckets the destination owns; 0 if it is not bound. Only the writing thread may call this. */
     public int weight(D destination) {
         BucketSet buckets = owned.get(destination);
         return buckets == null ? 0 : buckets.size();
     }
 
-    /** Carries out one command. */
+    /** Applies one command. */
     public RingChange<D> apply(RingCommand<D> command) {
         if (command instanceof RingCommand.Bind<D> bind) {
             return bind(bind.destination(), bind.weight());
@@ -70,11 +71,12 @@ public final class Ring<D> {
     }
 
     /**
-     * Gives several destinations other weights in one step: nobody ever sees the ring between two of them. It comes to what
-     * {@link RingPlan#of} tells, its epoch included, and costs what moves.
+     * Changes several weights atomically, so that readers never see an intermediate state. The result, including its
+     * epoch, is the one that {@link RingPlan#of} predicts. The cost is proportional to the buckets that change.
      *
-     * @param wanted each destination's weight, 0 to take it off; its order decides where order is free
-     * @throws IllegalArgumentException as {@link RingPlan#of} does; nothing has changed then
+     * @param wanted each destination's weight, or 0 to remove it; the map's order breaks ties in the order of the
+     *     changes
+     * @throws IllegalArgumentException as {@link RingPlan#of} does, in which case the ring is unchanged
      */
     public RingChange<D> setWeights(Map<D, Integer> wanted) {
         List<RingCommand<D>> commands = RingPlan.commands(this, wanted);
@@ -94,11 +96,11 @@ public final class Ring<D> {
     }
 
     /**
-     * Gives the destination {@code weight} buckets; the last binding wins. One that is new, or grows, gets buckets at
-     * the array's end; one that shrinks loses its highest buckets.
+     * Gives the destination {@code weight} buckets; the last binding wins. A new or growing destination gets buckets at
+     * the array's end, and a shrinking one loses its highest buckets.
      *
-     * @throws IllegalArgumentException when the weight is not in 1…{@value #MAX_WEIGHT}, or the ring would grow beyond
-     *     {@value #MAX_BUCKETS} buckets; nothing has changed then
+     * @throws IllegalArgumentException if the weight is not in 1…{@value #MAX_WEIGHT}, or the ring would grow beyond
+     *     {@value #MAX_BUCKETS} buckets; the ring is then unchanged
      */
     public RingChange<D> bind(D destination, int weight) {
         requireBindable(destination, weight);
@@ -111,7 +113,7 @@ public final class Ring<D> {
     }
 
     /**
-     * Refuses exactly what {@link #bind} refuses, and changes nothing. For the writer only.
+     * Checks the arguments of {@link #bind} without changing the ring. Only the writing thread may call this.
      *
      * @throws IllegalArgumentException as {@link #bind} does
      */
@@ -131,14 +133,14 @@ public final class Ring<D> {
     }
 
     /**
-     * Frees all buckets of the destination if {@code weight} is its current one. Any other weight is a stale binding's:
-     * the newer one stays as it is.
+     * Frees all buckets of the destination if {@code weight} is its current weight. Any other weight refers to a
+     * binding that has been replaced, and changes nothing.
      */
     public RingChange<D> unbind(D destination, int weight) {
         return weight(destination) == weight ? remove(destination) : new RingChange<>(state, state);
     }
 
-    /** Frees all buckets of the destination, as when it is deleted. Nothing changes when it has none. */
+    /** Frees all buckets of the destination, for example because it was deleted. Does nothing if it has none. */
     public RingChange<D> remove(D destination) {
         int weight = weight(destination);
         return weight == 0 ? new RingChange<>(state, state) : free(destination, weight);
@@ -170,7 +172,7 @@ public final class Ring<D> {
                 D mover = edit.get(last);
                 edit.set(slot, mover);
                 BucketSet moversBuckets = ownedBy(mover);
-                moversBuckets.removeHighest(); // Nobody owns a higher bucket than the last.
+                moversBuckets.removeHighest(); // The array's last bucket is this owner's highest.
                 moversBuckets.add(slot);
             }
             edit.removeLast();

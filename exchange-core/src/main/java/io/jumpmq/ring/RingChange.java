@@ -4,9 +4,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a command did: the ring before and after it, which are the same object when nothing has changed. */
+/** The result of a command: the ring before and after it. Both are the same object if nothing changed. */
 public final class RingChange<D> {
-    /** How many buckets a destination had and has; 0: it was, or is, not on the ring. */
+    /** A destination's number of buckets before and after the change; 0 if it is not on that ring. */
     public record Weight(int before, int after) {
         public boolean changed() {
             return before != after;
@@ -34,7 +34,7 @@ public final class RingChange<D> {
         return before.epoch() != after.epoch();
     }
 
-    /** The weights of all destinations that are on one of the two, first those of the ring before. */
+    /** The weights of all destinations on either ring, starting with those on the earlier one. */
     public Map<D, Weight> weights() {
         Map<D, Integer> are = after.weights();
         Map<D, Weight> all = new LinkedHashMap<>();
@@ -43,7 +43,7 @@ public final class RingChange<D> {
         return all;
     }
 
-    /** Which share of all keys moved, from whom to whom. Takes O(buckets) when it is asked for first. Any thread. */
+    /** The shares of keys that moved between destinations. The first call takes O(buckets). Thread-safe. */
     public Movement<D> movement() {
         Movement<D> known = movement;
         if (known == null) {

@@ -1,19 +1,19 @@
 package io.jumpmq.ring;
 
-/** What can be asked of a ring. {@link Ring#apply} says what each does. */
+/** A command that changes a ring, for {@link Ring#apply}. */
 public sealed interface RingCommand<D> {
     D destination();
 
-    /** {@link Ring#bind}. */
+    /** See {@link Ring#bind}. */
     record Bind<D>(D destination, int weight) implements RingCommand<D> {
         public Bind {
             Ring.requireWeight(weight);
         }
     }
 
-    /** {@link Ring#unbind}; any weight may be asked for, only the current one has an effect. */
+    /** See {@link Ring#unbind}. Any weight is valid, but only the current one has an effect. */
     record Unbind<D>(D destination, int weight) implements RingCommand<D> {}
 
-    /** {@link Ring#remove}. */
+    /** See {@link Ring#remove}. */
     record Remove<D>(D destination) implements RingCommand<D> {}
 }

@@ -1,6 +1,6 @@
 package io.jumpmq.ring;
 
-/** Bytes that are not a ring's snapshot. */
+/** The input is not a valid snapshot of a ring. */
 public final class RingFormatException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ public final class RingFormatException extends RuntimeException {
         this.offset = offset;
     }
 
-    /** Where in the bytes the trouble is, from 0 on. */
+    /** The zero-based offset of the error in the input. */
     public int offset() {
         return offset;
     }

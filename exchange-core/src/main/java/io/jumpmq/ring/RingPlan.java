@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How to get from a ring to other weights, and what that will move, worked out on a copy before anything is applied.
+ * The commands that give a ring new weights, and the keys that they will move. A plan is computed on a copy, and
+ * changes nothing.
  *
- * <p>Growth comes first: the buckets that it appends are then what fills the freed slots, so that no other key moves
- * than must. Only where the ring would outgrow {@link Ring#MAX_BUCKETS} on the way, shrinking comes first.
+ * <p>Growth comes first, because the appended buckets then fill the freed slots, so that no more keys move than
+ * necessary. Shrinking comes first only if the ring would otherwise exceed {@link Ring#MAX_BUCKETS} in between.
  *
- * @param commands in the order to apply them; destinations that have their weight already need none
+ * @param commands in the order to apply them; a destination that already has its weight needs none
  * @param change from the current state to the one after all commands
  */
 public record RingPlan<D>(List<RingCommand<D>> commands, RingChange<D> change) {
@@ -19,18 +20,19 @@ public record RingPlan<D>(List<RingCommand<D>> commands, RingChange<D> change) {
     }
 
     /**
-     * Plans for the destinations in {@code wanted}; others stay as they are.
+     * Plans the weights in {@code wanted}. Other destinations keep theirs.
      *
-     * @param wanted each destination's weight, 0 to take it off the ring; its order decides where order is free
-     * @throws IllegalArgumentException when a weight is not in 0…{@value Ring#MAX_WEIGHT}, or the ring would have more
-     *     than {@value Ring#MAX_BUCKETS} buckets in the end
+     * @param wanted each destination's weight, or 0 to remove it; the map's order breaks ties in the order of the
+     *     commands
+     * @throws IllegalArgumentException if a weight is not in 0…{@value Ring#MAX_WEIGHT}, or the resulting ring would
+     *     have more than {@value Ring#MAX_BUCKETS} buckets
      */
     public static <D> RingPlan<D> of(RingState<D> current, Map<D, Integer> wanted) {
         Ring<D> ring = new Ring<>(current);
         return new RingPlan<>(commands(ring, wanted), ring.setWeights(wanted));
     }
 
-    /** Those that give a ring other weights, in the order to carry them out. */
+    /** The commands that give a ring the wanted weights, in the order to apply them. */
     static <D> List<RingCommand<D>> commands(Ring<D> ring, Map<D, Integer> wanted) {
         List<RingCommand<D>> grow = new ArrayList<>();
         List<RingCommand<D>> shrink = new ArrayList<>();

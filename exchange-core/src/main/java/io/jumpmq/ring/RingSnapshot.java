@@ -17,11 +17,11 @@ import java.util.Map;
  * algorithm  text      its name
  * owners     varint    how many destinations, then each as bytes, in the order of their lowest buckets
  * runs       varint    how many runs, then each as owner number and length (two varints), from bucket 0 on
- * check      8 bytes   big-endian, XXH3-64 of all before it
+ * check      8 bytes   big-endian, XXH3-64 of all preceding bytes
  * </pre>
  *
- * <p>A varint is an unsigned LEB128 of at most five bytes; text and bytes come behind their length. Equal states have
- * equal bytes: there is one way to write each, and decoding accepts no other.
+ * <p>A varint is an unsigned LEB128 of at most five bytes. Text and bytes are prefixed with their length. Equal states
+ * have equal bytes: each state has one encoding, and decoding accepts no other.
  */
 public final class RingSnapshot {
     private static final byte[] MAGIC = {'J', 'R', 'N', 'G'};
@@ -42,8 +42,9 @@ public final class RingSnapshot {
     }
 
     /**
-     * The 64-bit digest of all that decides where keys go: the algorithm and the array, but not the epoch. Two states
-     * route every key alike if their digests are equal; they do not if the digests differ (but for one chance in 2⁶⁴).
+     * A 64-bit digest of everything that determines routing: the algorithm and the array, but not the epoch. States
+     * with equal digests route every key alike, apart from a collision with probability 2⁻⁶⁴. States with different
+     * digests route differently.
      */
     public static <D> long digest(RingState<D> state, DestinationCodec<D> codec) {
         SnapshotWriter writer = new SnapshotWriter();
@@ -70,9 +71,9 @@ public final class RingSnapshot {
     }
 
     /**
-     * The state that these bytes tell.
+     * Decodes a snapshot.
      *
-     * @throws RingFormatException when the bytes are not what {@link #encode} writes
+     * @throws RingFormatException if {@link #encode} cannot have written the bytes
      */
     public static <D> RingState<D> decode(byte[] bytes, DestinationCodec<D> codec) {
         SnapshotReader reader = new SnapshotReader(bytes);

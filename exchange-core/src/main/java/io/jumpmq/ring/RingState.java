@@ -9,8 +9,8 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a ring is at one moment: which destination owns each bucket, and how many changes have led there. Immutable: any
- * thread may route on it while a writer makes the next one.
+ * A ring at one moment: the owner of each bucket, and the number of changes so far. It is immutable, so any thread may
+ * route on it while the writer builds the next state.
  *
  * @param <D> a destination, compared with {@code equals}
  */
@@ -30,14 +30,14 @@ public final class RingState<D> {
         return new RingState<>(algorithm, 0, Buckets.none());
     }
 
-    /** Neighbouring buckets of one destination. */
+    /** Consecutive buckets of one destination. */
     public record Run<D>(D destination, int length) {}
 
     /**
-     * The state that these runs tell, from bucket 0 on.
+     * Builds a state from its runs, starting at bucket 0.
      *
-     * @throws IllegalArgumentException when a run is empty, a destination gets more than {@value Ring#MAX_WEIGHT} buckets
-     *     or the ring more than {@value Ring#MAX_BUCKETS}, and the message says where; or when it is no epoch
+     * @throws IllegalArgumentException if the epoch is out of range, a run is empty, a destination gets more than
+     *     {@value Ring#MAX_WEIGHT} buckets, or the ring more than {@value Ring#MAX_BUCKETS}; the message names the run
      */
     public static <D> RingState<D> of(HashAlgorithm algorithm, long epoch, Iterable<Run<D>> runs) {
         if (epoch < 0) {
@@ -65,12 +65,12 @@ public final class RingState<D> {
         return new RingState<>(algorithm, epoch, edit.done());
     }
 
-    /** The algorithm that routes on it. */
+    /** The hash algorithm that maps keys to this ring's buckets. */
     public HashAlgorithm algorithm() {
         return algorithm;
     }
 
-    /** How often the array has changed since the ring was made. */
+    /** How often the array has changed since the ring was created. */
     public long epoch() {
         return epoch;
     }
@@ -110,7 +110,7 @@ public final class RingState<D> {
         return weights;
     }
 
-    /** Tells the array as runs of equal destinations, from bucket 0 on. */
+    /** Passes each run of consecutive buckets with one destination to the consumer, starting at bucket 0. */
     public void forEachRun(ObjIntConsumer<D> run) {
         int count = buckets.size();
         int start = 0;

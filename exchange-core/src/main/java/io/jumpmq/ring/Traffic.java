@@ -10,7 +10,7 @@ public final class Traffic {
     /** A round lasts at least this long, so that a burst of one key counts as noise. */
     private static final long ROUND_MILLIS = 5_000;
 
-    /** A round has at least so many messages, so a slow queue averages over a longer time. */
+    /** A round has at least this many messages, so a slow queue averages over a longer time. */
     private static final int ROUND_MESSAGES = 100;
 
     private static final int HALF_LIFE_ROUNDS = 24;

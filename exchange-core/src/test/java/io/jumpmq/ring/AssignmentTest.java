@@ -114,7 +114,7 @@ class AssignmentTest {
     }
 
     @Test
-    void theStoredFormNeverChanges() {
+    void theStoredEncodingNeverChanges() {
         Assignment assignment =
                 Assignment.empty(16).join("a", 1, true).join("b", 3, false).leave("a", 7);
 

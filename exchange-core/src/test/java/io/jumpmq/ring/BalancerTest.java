@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The rule and its overrides on exact counts. The statistical targets are in stats-tests. */
+/** Tests the balancer and its overrides with exact counts. The statistical targets are in stats-tests. */
 class BalancerTest {
     private static final int BUCKETS = 120;
     private static final Set<String> ALL = Set.of("a", "b", "c");
@@ -71,7 +71,7 @@ class BalancerTest {
     }
 
     @Test
-    void aMemberThatDoesNotWorkNeitherGivesNorTakes() {
+    void aMemberOutsideTheWorkingSetNeitherGivesNorTakesBuckets() {
         assertThat(settled(EVEN, steady(100_000), Set.of("a", "b")).bucketsOf("c"))
                 .isEqualTo(40);
         assertThat(settled(EVEN, steady(100_000), Set.of("b", "c"))).isSameAs(EVEN);

@@ -15,15 +15,15 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.junit.jupiter.api.Test;
 
 /**
- * Readers route on a ring while its writer changes it. The writer publishes each state's digest under its epoch before
- * anybody can ask for it; a reader that saw a half-made or a changing state would compute another one.
+ * Readers route on a ring while its writer changes it. Each epoch's digest is computed in advance, so a reader that saw
+ * a partial or changing state would compute a different one.
  */
 class ConcurrentReadersTest {
     private static final int CHANGES = 20_000;
     private static final int READERS = 3;
 
     @Test
-    void everyStateThatAReaderSeesIsWholeAndStaysAsItIs() throws Exception {
+    void everyStateThatAReaderSeesIsCompleteAndImmutable() throws Exception {
         AtomicLongArray digests = digestsByEpoch();
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
         AtomicBoolean done = new AtomicBoolean();
@@ -66,7 +66,7 @@ class ConcurrentReadersTest {
         };
     }
 
-    /** The same changes on a ring that nobody else sees. */
+    /** Applies the same changes to a private ring, and records each epoch's digest. */
     private static AtomicLongArray digestsByEpoch() {
         AtomicLongArray digests = new AtomicLongArray(CHANGES + 1);
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);

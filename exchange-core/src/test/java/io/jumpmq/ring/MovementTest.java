@@ -32,7 +32,7 @@ class MovementTest {
     }
 
     @Test
-    void aNewBucketTakesFromAllAlike() {
+    void aNewBucketTakesKeysEquallyFromAllOthers() {
         Movement<String> movement = between("aab", "aabc");
         assertThat(movement.total()).isEqualTo(0.25);
         assertThat(movement.flows())
@@ -43,13 +43,13 @@ class MovementTest {
     }
 
     @Test
-    void aBucketThatChangesHandsMovesWhole() {
+    void aBucketThatChangesOwnerMovesAllItsKeys() {
         assertThat(between("aab", "abb").flows()).containsExactly(new Movement.Flow<>("a", "b", 1 / 3.0));
         assertThat(between("abc", "bca").total()).isEqualTo(1.0);
     }
 
     @Test
-    void anEmptyRingRoutesToNobody() {
+    void anEmptyRingCountsAsTheNullDestination() {
         assertThat(between("", "").total()).isZero();
         assertThat(between("", "").flows()).isEmpty();
         assertThat(between("", "aab").total()).isEqualTo(1.0);
@@ -59,7 +59,7 @@ class MovementTest {
     }
 
     @Test
-    void anotherAlgorithmHasNothingInCommon() {
+    void aChangeOfAlgorithmRedistributesKeysIndependently() {
         Movement<String> movement =
                 Movement.between(state(HashAlgorithm.JUMP, "aab"), state(HashAlgorithm.JUMP_BACK, "aab"));
         assertThat(movement.total()).isCloseTo(4 / 9.0, within(1e-15));
@@ -71,7 +71,7 @@ class MovementTest {
         assertThat(between("abcab", "abcab").total()).isZero();
     }
 
-    /** All pairs of small arrays of random letters, by summing the probability of each pair of buckets. */
+    /** Compares the formula, for small random rings, with the sum of the probabilities of all pairs of buckets. */
     @Test
     void theClosedFormIsTheSumOverAllPairsOfBuckets() {
         SplittableRandom random = new SplittableRandom(7);
@@ -132,7 +132,7 @@ class MovementTest {
         return flows;
     }
 
-    /** States that share chunks of buckets, and runs that cross their borders, are summed up like all others. */
+    /** Shared chunks, and runs that cross chunk borders, must not change the result. */
     @Test
     void largeRingsAreCountedLikeSmallOnes() {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
@@ -162,7 +162,7 @@ class MovementTest {
         assertThat(gained[0]).isZero();
     }
 
-    /** Ten million keys, three changes: each flow within five standard deviations of what was predicted. */
+    /** Ten million keys and three changes. Each flow must be within five standard deviations of its prediction. */
     @Test
     void tenMillionKeysMoveAsPredicted() {
         int sample = 10_000_000;
@@ -202,7 +202,7 @@ class MovementTest {
                 .flatMap(before -> Stream.of(HashAlgorithm.values()).map(after -> Arguments.of(before, after)));
     }
 
-    /** From any algorithm to any other, or to the same one, growing and shrinking: each flow, and what stays. */
+    /** Checks each flow and the keys that stay, for every pair of algorithms, with growing and shrinking rings. */
     @ParameterizedTest
     @MethodSource("pairsOfAlgorithms")
     void sampledKeysMoveAsPredicted(HashAlgorithm before, HashAlgorithm after) {
@@ -241,7 +241,7 @@ class MovementTest {
                 .isCloseTo(movement.total(), within(fiveDeviations(movement.total(), sample)));
     }
 
-    /** What leaves a destination, less what comes to it, is by how much its share of the buckets falls. */
+    /** A destination's outflow minus its inflow equals the decrease of its share of the buckets. */
     @Test
     void flowsAddUpToTheChangeOfEachShare() {
         SplittableRandom random = new SplittableRandom(8);

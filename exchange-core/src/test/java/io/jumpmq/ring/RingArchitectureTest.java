@@ -14,15 +14,18 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.ByteArrayOutputStream;
 import org.junit.jupiter.api.Test;
 
-/** What the core may know: itself, the Java language, and one hashing library. */
+/** The ring may depend only on itself, the JDK and one hashing library. */
 class RingArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("io.jumpmq.ring");
 
-    /** No file, socket, thread or clock: of java.io and java.lang only what moves no byte and starts nothing. */
+    /**
+     * No files, sockets, threads or clocks. From java.io and java.lang, only classes that do no I/O and start nothing
+     * are allowed.
+     */
     @Test
-    void theCoreKnowsLittle() {
+    void theRingUsesOnlyAllowedDependencies() {
         classes()
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(
@@ -49,7 +52,7 @@ class RingArchitectureTest {
     }
 
     @Test
-    void hashesDoNotKnowTheRing() {
+    void hashesDoNotDependOnTheRing() {
         noClasses()
                 .that()
                 .resideInAPackage("io.jumpmq.ring.hash")

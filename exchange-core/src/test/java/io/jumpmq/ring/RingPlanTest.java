@@ -36,7 +36,7 @@ class RingPlanTest {
     }
 
     @Test
-    void whatIsThereAlreadyTakesNoCommand() {
+    void anUnchangedWeightNeedsNoCommand() {
         RingPlan<String> plan = RingPlan.of(ring(3, 1).state(), Map.of("q0", 3, "unknown", 0));
         assertThat(plan.commands()).isEmpty();
         assertThat(plan.change().changed()).isFalse();
@@ -75,7 +75,7 @@ class RingPlanTest {
     }
 
     @Test
-    void whatADestinationHasAlreadyTakesNoRoom() {
+    void onlyAddedBucketsCountTowardsTheRingsLimit() {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
         for (int i = 0; i < Ring.MAX_BUCKETS / Ring.MAX_WEIGHT; i++) {
             ring.bind("q" + i, Ring.MAX_WEIGHT);
@@ -86,7 +86,7 @@ class RingPlanTest {
     }
 
     @Test
-    void whatIsRefusedHalfwayChangesNothing() {
+    void aChangeThatIsRefusedHalfwayChangesNothing() {
         Ring<String> ring = ring(3, 2);
         RingState<String> before = ring.state();
         Map<String, Integer> wanted = new LinkedHashMap<>();

@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The ring against a list that does what the design says in the plainest way. */
+/** Compares the ring with a naive model, which implements the design on a plain list. */
 class RingPropertiesTest {
     private static final int DESTINATIONS = 7;
 
     private static RingCommand<String> command(SplittableRandom random) {
         String destination = "q" + random.nextInt(DESTINATIONS);
-        // Now and then a weight that makes several chunks of buckets.
+        // An occasional weight spans several chunks of buckets.
         int weight = random.nextInt(40) == 0 ? 1 + random.nextInt(2_500) : 1 + random.nextInt(6);
         return switch (random.nextInt(6)) {
             case 0, 1, 2 -> new RingCommand.Bind<>(destination, weight);
@@ -27,7 +27,7 @@ class RingPropertiesTest {
         };
     }
 
-    /** Tens of thousands of commands in all, in long and in short lives. */
+    /** Tens of thousands of commands in total, in long and in short runs. */
     @Test
     void theRingDoesWhatTheNaiveModelDoes() {
         new RandomCommands<>(RingPropertiesTest::command, RingPropertiesTest::compareWithModel)
@@ -59,8 +59,8 @@ class RingPropertiesTest {
             if (epoch % 5 == 0) {
                 byte[] snapshot = RingSnapshot.encode(ring.state(), DestinationCodec.TEXT);
                 assertThat(RingSnapshot.decode(snapshot, DestinationCodec.TEXT)).isEqualTo(ring.state());
-                ring = new Ring<>(
-                        RingSnapshot.decode(snapshot, DestinationCodec.TEXT)); // Goes on as if nothing had been.
+                ring = new Ring<>(RingSnapshot.decode(
+                        snapshot, DestinationCodec.TEXT)); // A restored ring must behave like the original.
             }
             digests.put(ring.state(), digest(ring.state()));
         }

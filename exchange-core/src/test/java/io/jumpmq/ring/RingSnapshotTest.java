@@ -30,14 +30,14 @@ class RingSnapshotTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatIsEncodedIsDecoded(HashAlgorithm algorithm) {
+    void aSnapshotRoundTrips(HashAlgorithm algorithm) {
         RingState<String> state = sample(algorithm);
         assertThat(RingSnapshot.decode(RingSnapshot.encode(state, TEXT), TEXT)).isEqualTo(state);
         RingState<String> empty = RingState.empty(algorithm);
         assertThat(RingSnapshot.decode(RingSnapshot.encode(empty, TEXT), TEXT)).isEqualTo(empty);
     }
 
-    /** The format is a promise to files that exist: these bytes were written by hand from its description. */
+    /** Existing files depend on the format, so these bytes come from its description and not from the encoder. */
     @Test
     void theBytesAreThoseOfVersionOne() {
         byte[] body = body(
@@ -63,7 +63,7 @@ class RingSnapshotTest {
     }
 
     @Test
-    void theDigestIsThatOfTheRoutingAlone() {
+    void theDigestCoversOnlyTheAlgorithmAndTheBuckets() {
         RingState<String> state = sample(HashAlgorithm.JUMP);
         RingState<String> later = RingState.of(
                 HashAlgorithm.JUMP,
@@ -121,7 +121,10 @@ class RingSnapshotTest {
 
     private static final String HEAD = "4a524e47 01 0000000000000003";
 
-    /** Well checked, but wrong: the offset that must be named, a part of the message, then the bytes before the check. */
+    /**
+     * Invalid snapshots with valid checksums. Each case has the expected offset, a part of the message, and the bytes
+     * before the checksum.
+     */
     static Stream<List<String>> wrong() {
         String jump = "04 6a756d70";
         String ab = "02 0161 0162";
@@ -155,7 +158,7 @@ class RingSnapshotTest {
 
     @ParameterizedTest
     @MethodSource("wrong")
-    void whatEncodeWouldNotWriteIsRefusedWithItsOffset(List<String> offsetMessageBytes) {
+    void aNonCanonicalSnapshotIsRefusedWithItsOffset(List<String> offsetMessageBytes) {
         byte[] bytes = checked(body(offsetMessageBytes.get(2)));
         assertThatThrownBy(() -> RingSnapshot.decode(bytes, TEXT))
                 .isInstanceOfSatisfying(
@@ -199,9 +202,9 @@ class RingSnapshotTest {
                 .hasMessageContaining("a run of 10000 buckets exceeds the limit");
     }
 
-    /** Half of a surrogate pair would be written as a question mark, and two rings have one digest. */
+    /** An unpaired surrogate would be written as a question mark, so two different rings could have the same digest. */
     @Test
-    void aNameThatIsNotTextIsRefused() {
+    void aNameThatIsNotValidUnicodeIsRefused() {
         RingState<String> state = RingState.of(HashAlgorithm.JUMP, 1, List.of(new RingState.Run<>("a\ud83d", 1)));
         assertThatThrownBy(() -> RingSnapshot.encode(state, TEXT))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -52,7 +52,7 @@ class RingTest {
         ring.bind("b", 1);
         ring.bind("c", 1);
         ring.bind("a", 1);
-        // Slot 2 takes c from the end, then slot 1 what is last by then: b.
+        // Slot 2 takes c from the end, and then slot 1 takes the new last bucket, b.
         holds("a", "b", "c");
     }
 
@@ -80,7 +80,7 @@ class RingTest {
     }
 
     @Test
-    void unbindingTheLastMovesNothingElse() {
+    void unbindingTheLastDestinationMovesNothingElse() {
         ring.bind("a", 1);
         ring.bind("b", 2);
         ring.unbind("b", 2);
@@ -103,7 +103,7 @@ class RingTest {
     }
 
     @Test
-    void removingFreesWhateverThereIs() {
+    void removingFreesAllBucketsOfTheDestination() {
         ring.bind("a", 2);
         ring.bind("b", 1);
         assertThat(ring.remove("a").changed()).isTrue();
@@ -142,7 +142,7 @@ class RingTest {
     }
 
     @Test
-    void theLargestWeightIsTaken() {
+    void theLargestWeightIsAccepted() {
         ring.bind("a", 10_000);
         ring.bind("b", 1);
         ring.bind("a", 1);
@@ -150,7 +150,7 @@ class RingTest {
     }
 
     @Test
-    void aFullRingTakesNoMoreAndStaysWhole() {
+    void aFullRingRefusesMoreBucketsAndStaysUnchanged() {
         int full = Ring.MAX_BUCKETS / Ring.MAX_WEIGHT;
         for (int i = 0; i < full; i++) {
             ring.bind("q" + i, Ring.MAX_WEIGHT);
@@ -168,7 +168,7 @@ class RingTest {
     }
 
     @Test
-    void aBucketThatIsNotThereIsRefused() {
+    void aBucketOutOfRangeIsRefused() {
         ring.bind("a", 3);
         for (int bucket : new int[] {-1, 3, Integer.MAX_VALUE}) {
             assertThatThrownBy(() -> ring.state().destinationAt(bucket))
@@ -178,7 +178,7 @@ class RingTest {
     }
 
     @Test
-    void routingGoesByTheAlgorithm() {
+    void routingUsesTheRingsAlgorithm() {
         for (HashAlgorithm algorithm : HashAlgorithm.values()) {
             Ring<Integer> numbers = new Ring<>(algorithm);
             for (int i = 0; i < 3_000; i++) {
@@ -195,7 +195,7 @@ class RingTest {
     }
 
     @Test
-    void statesAreEqualWhenAllOfThemIs() {
+    void statesAreEqualOnlyIfAllTheirFieldsAre() {
         ring.bind("a", 2);
         ring.bind("b", 1);
         Ring<String> same = new Ring<>(HashAlgorithm.JUMP);
@@ -223,7 +223,7 @@ class RingTest {
         assertThat(ring.state()).isNotEqualTo("a ring").hasToString("ring of 3 buckets, jump, epoch 2");
     }
 
-    /** A queue that is gone must not stay in memory for as long as its ring lives. */
+    /** A deleted queue must not stay in memory for as long as its ring lives. */
     @Test
     void aRemovedDestinationIsForgotten() {
         Ring<Object> objects = new Ring<>(HashAlgorithm.JUMP);
@@ -246,7 +246,7 @@ class RingTest {
     }
 
     @Test
-    void runsAreToldAsLongAsTheyAre() {
+    void runsAreReportedAtTheirFullLength() {
         ring.bind("a", 2);
         ring.bind("b", 1);
         ring.bind("a", 1_030);
@@ -260,7 +260,7 @@ class RingTest {
     }
 
     @Test
-    void runsMakeAState() {
+    void aStateCanBeBuiltFromRuns() {
         ring.bind("a", 2);
         ring.bind("b", 1);
         ring.bind("a", 3_000);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RandomCommandsTest {
     @Test
-    void aFailureIsCutDownToWhatItTakes() {
+    void aFailingListIsShrunkToTheNecessaryCommands() {
         RandomCommands<Integer> property =
                 new RandomCommands<>(random -> random.nextInt(100), RandomCommandsTest::noSevenAfterThree);
         assertThatThrownBy(() -> property.check(1, 50, 2_000))
@@ -17,10 +17,10 @@ class RandomCommandsTest {
                 .hasMessageEndingWith("to 2 commands: [3, 7]");
     }
 
-    /** Which of the commands can go shows only after others went. */
+    /** Some commands can be removed only after others have been. */
     @Test
-    void leavingOutIsTriedAgain() {
-        // Fails while each number up to the largest is there: 1 can go only after 2 went, and so on from the top.
+    void shrinkingRepeatsUntilNoCommandCanBeRemoved() {
+        // Fails while the list has every number up to its largest, so numbers can be removed only from the top down.
         RandomCommands<Integer> property = new RandomCommands<>(random -> random.nextInt(6), commands -> {
             int largest = commands.stream().mapToInt(Integer::intValue).max().orElse(-1);
             for (int i = 0; i < largest; i++) {
@@ -36,7 +36,7 @@ class RandomCommandsTest {
     }
 
     @Test
-    void nothingIsReportedWhereNothingFails() {
+    void aPropertyThatHoldsReportsNothing() {
         int[] runs = new int[1];
         new RandomCommands<Integer>(random -> 1, commands -> runs[0]++).check(1, 20, 10);
         assertThat(runs[0]).isEqualTo(20);

@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Property tests of state machines: random lists of commands are run against an experiment that throws when a property
- * does not hold. A failing list is cut down, by halves, quarters and so on, to one from which nothing more can be left
- * out; it is reported with the seed that finds it again.
+ * Property tests for state machines. Random lists of commands are passed to an experiment, which throws if a property
+ * does not hold. A failing list is shrunk by removing halves, quarters and so on, until no command can be removed. It
+ * is then reported with the seed that reproduces it.
  *
  * @param <C> a command whose {@code toString} says what it does
  */
@@ -19,10 +19,10 @@ public final class RandomCommands<C> {
     private final Consumer<List<C>> experiment;
 
     /**
-     * A property.
+     * Creates a property test.
      *
-     * @param generator makes one random command
-     * @param experiment carries commands out on a fresh system and throws when a property is broken
+     * @param generator creates one random command
+     * @param experiment runs commands on a fresh system, and throws if a property is violated
      */
     public RandomCommands(Function<SplittableRandom, C> generator, Consumer<List<C>> experiment) {
         this.generator = generator;
@@ -56,14 +56,14 @@ public final class RandomCommands<C> {
             smallest = withoutPieces(smallest, piece);
         }
         List<C> before;
-        do { // Leaving one command out may make another one needless.
+        do { // Removing one command may make another unnecessary.
             before = smallest;
             smallest = withoutPieces(smallest, 1);
         } while (smallest.size() < before.size());
         return smallest;
     }
 
-    /** Leaves out, from the front on, each piece without which it still fails. */
+    /** Removes, from the front on, each piece of this size without which the list still fails. */
     private List<C> withoutPieces(List<C> failing, int piece) {
         List<C> smallest = failing;
         for (int start = 0; start < smallest.size(); ) {

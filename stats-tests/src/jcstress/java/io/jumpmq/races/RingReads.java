@@ -10,7 +10,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.JI_Result;
 
-/** A writer changes a ring while a reader looks at it: the epoch and the array that it sees belong together. */
+/** A writer changes a ring while a reader reads it. The epoch and the array that the reader sees must match. */
 @JCStressTest
 @Outcome(id = "0, 0", expect = Expect.ACCEPTABLE, desc = "before all changes")
 @Outcome(id = "1, 11", expect = Expect.ACCEPTABLE, desc = "1 is bound with weight 2")
@@ -29,7 +29,7 @@ public class RingReads {
         ring.remove(1);
     }
 
-    /** The reader: the array's destinations become the digits of a number. */
+    /** The reader, which reports the array's destinations as the digits of a number. */
     @Actor
     public void read(JI_Result seen) {
         RingState<Integer> state = ring.state();

@@ -1,4 +1,4 @@
-/** What one thread may see of another's work: races, run under jcstress. */
+/** Concurrency tests of memory visibility, run under jcstress. */
 @NullMarked
 package io.jumpmq.races;
 

@@ -3,9 +3,9 @@ package io.jumpmq.stats;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.stream.IntStream;
 
-/** Counts which buckets many keys fall into, on all cores, with the same result on any number of them. */
+/** Counts the keys in each bucket, in parallel. The result does not depend on the number of cores. */
 final class BucketCounts {
-    /** A bucket by hash and number of buckets. */
+    /** Chooses a bucket from a hash and the number of buckets. */
     @FunctionalInterface
     interface BucketChoice {
         int bucket(long hash, int buckets);
@@ -40,7 +40,10 @@ final class BucketCounts {
                 .reduce(new long[buckets], BucketCounts::sum);
     }
 
-    /** Several choices over the same keys in one pass that keeps no hash, for samples larger than memory. */
+    /**
+     * Counts several bucket choices over the same keys in one pass. It stores no hash, so a sample may exceed the
+     * memory.
+     */
     static long[][] of(
             HashAlgorithm hash, KeyFamily family, long firstIndex, long count, int buckets, BucketChoice... choices) {
         return IntStream.range(0, Math.toIntExact((count + CHUNK - 1) / CHUNK))
@@ -67,7 +70,7 @@ final class BucketCounts {
                 });
     }
 
-    /** The counts of destinations that own {@code weights[i]} buckets each, from bucket 0 on. */
+    /** Sums the counts by destination, where destination i owns the next {@code weights[i]} buckets. */
     static long[] byOwner(long[] counts, int[] weights) {
         long[] owners = new long[weights.length];
         int bucket = 0;

@@ -13,13 +13,16 @@ import org.junit.jupiter.api.Test;
 
 /**
  * H₀: each member of an elastic queue receives the share of keys that its weight gives it, whether the queue gets all
- * keys or only those that a consistent-hash exchange routes to it. At {@link ErrorBudget#ELASTIC} in all.
+ * keys or only those that a consistent-hash exchange routes to it. The total error rate is {@link ErrorBudget#ELASTIC}.
  */
 class ElasticUniformityTest {
     private static final int BUCKETS = 4_096;
     private static final int SAMPLE = 1 << 17;
 
-    /** Each sum divides the number of buckets, so that no share is rounded and the weights themselves are H₀. */
+    /**
+     * Each sum divides the number of buckets, so that no share is rounded and the weights themselves are the expected
+     * shares.
+     */
     private static final List<int[]> WEIGHTS =
             List.of(IntStream.generate(() -> 1).limit(16).toArray(), new int[] {1, 1, 2, 4}, new int[] {
                 3, 1, 9, 2, 5, 1, 20, 7, 4, 6, 1, 5

@@ -5,8 +5,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A family of tests under one error rate: the probability of rejecting any true hypothesis at all is at most alpha,
- * whatever the dependence among the tests (S. Holm, "A simple sequentially rejective multiple test procedure", 1979).
+ * Controls the family-wise error rate of several tests: the probability of rejecting any true hypothesis is at most
+ * alpha, whatever the dependence among the tests (S. Holm, "A simple sequentially rejective multiple test procedure",
+ * 1979).
  */
 final class Holm {
     record Case(String name, double pValue) {}

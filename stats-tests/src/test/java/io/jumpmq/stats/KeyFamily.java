@@ -43,7 +43,7 @@ enum KeyFamily {
     IPV4("IPv4 text") {
         @Override
         int write(long index, Scratch out) {
-            long address = (index * 0x9e3779b1L) & 0xffffffffL; // An odd factor: no address comes twice in 2³².
+            long address = (index * 0x9e3779b1L) & 0xffffffffL; // An odd factor makes the first 2³² addresses distinct.
             out.start();
             for (int shift = 24; shift >= 0; shift -= 8) {
                 out.decimal((address >>> shift) & 0xff);
@@ -78,13 +78,13 @@ enum KeyFamily {
         }
     },
     RANDOM_BYTES("1 to 64 random bytes") {
-        /** Lengths 1 and 2 run out of values soon; keys of lengths up to 8 begin with a counter, so none repeats. */
+        /** Short lengths soon run out of values. Keys begin with a counter of up to 8 bytes, so none repeats. */
         @Override
         int write(long index, Scratch out) {
             int length = 1 + (int) (index & 63);
             long counter = index >>> 6;
             if (length < 8 && counter >>> (8 * length) != 0) {
-                length += 57; // 58 to 64 hold them; their own keys differ in the eighth byte.
+                length += 57; // Overflow goes to lengths 58 to 64, whose own keys differ in the eighth byte.
                 return out.start()
                         .bigEndian(counter, 7)
                         .fill((byte) 1, 1)
@@ -141,7 +141,7 @@ enum KeyFamily {
         return all;
     }
 
-    /** Where one thread writes keys, one after the other. */
+    /** One thread's reusable buffer for keys. */
     static final class Scratch {
         private static final byte[] HEX = "0123456789abcdef".getBytes(US_ASCII);
 

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which keys a change moves. H₀: the counts of keys by where they were and where they are afterwards have the
- * probabilities that {@link Movement} states. All at {@link ErrorBudget#MOVEMENT} together (Holm).
+ * Tests which keys a change moves. H₀: the counts of keys by old and new destination follow the probabilities that
+ * {@link Movement} states. The family-wise error rate is {@link ErrorBudget#MOVEMENT} (Holm).
  */
 class MovementTest {
     private static final int SAMPLE = 2_000_000;
@@ -26,7 +26,7 @@ class MovementTest {
     private static final HashAlgorithm ALGORITHM = HashAlgorithm.JUMP;
 
     @Test
-    void everyChangeMovesWhatItsMovementSays() {
+    void everyChangeMovesThePredictedShares() {
         Map<String, Consumer<Ring<String>>> changes = new LinkedHashMap<>();
         changes.put("a queue of weight 3 joins", ring -> ring.bind("new", 3));
         changes.put("the first queue leaves", ring -> ring.remove("q0"));
@@ -57,7 +57,7 @@ class MovementTest {
         assertThat(holm.rejected(ErrorBudget.MOVEMENT)).isEmpty();
     }
 
-    /** Adding weight w to N buckets moves w/(N + w) of the keys, to the new queue only and from all others alike. */
+    /** Adding weight w to N buckets moves w/(N + w) of the keys, only to the new queue and equally from all buckets. */
     @Test
     void aJoiningQueueTakesItsShareEvenlyFromAll() {
         Ring<String> ring = tenQueues(ALGORITHM, 3);
@@ -74,8 +74,8 @@ class MovementTest {
     }
 
     /**
-     * Shares of keys moved, in percent: RabbitMQ's shifting down and our swapping, by the change. The expected values are
-     * those that a simulation with 200,000 keys gave; ours are exact.
+     * The percentage of keys that each change moves, with RabbitMQ's shifting down and with JumpMQ's swapping. The
+     * expected values come from a simulation with 200,000 keys; the computed ones are exact.
      */
     @Test
     void tableOfKeysMovedAgainstShiftingDown() {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * H₀: over many independent samples, the chi-squared p-values are uniform on [0, 1]. A biased hash gives too many small
- * ones; one that is too even, as no random assignment would be, too many large ones. Kolmogorov–Smirnov, at {@link
+ * ones, and a hash that is more even than chance gives too many large ones. The test is Kolmogorov–Smirnov, at {@link
  * ErrorBudget#P_VALUES} for all algorithms.
  */
 class PValueTest {
@@ -35,7 +35,7 @@ class PValueTest {
     static double uniformityOfPValues(HashAlgorithm hash, BucketCounts.BucketChoice choice) {
         double[] pValues = new double[RUNS];
         for (int run = 0; run < RUNS; run++) {
-            // Each run has keys that no other run has, hence is independent of them.
+            // Each run has its own keys, so the runs are independent.
             long[] hashes = BucketCounts.hashes(hash, KeyFamily.ORDER, (long) run * SAMPLE, SAMPLE);
             pValues[run] = GoodnessOfFit.uniform(BucketCounts.of(hashes, choice, BUCKETS))
                     .pValue();

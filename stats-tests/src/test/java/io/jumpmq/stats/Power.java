@@ -5,14 +5,17 @@ import org.apache.commons.math3.distribution.PoissonDistribution;
 import org.apache.commons.math3.special.Gamma;
 
 /**
- * How large a sample must be so that a given deviation is found. Under a deviation the statistic follows the noncentral
- * chi-squared distribution, a Poisson mixture of central ones (see Johnson, Kotz, Balakrishnan, "Continuous Univariate
- * Distributions" 2, ch. 29), with noncentrality n · w², w being Cohen's effect size.
+ * Computes how large a sample must be to detect a given deviation. Under a deviation the statistic follows the
+ * noncentral chi-squared distribution, a Poisson mixture of central ones (see Johnson, Kotz, Balakrishnan, "Continuous
+ * Univariate Distributions" 2, ch. 29), with noncentrality n · w², w being Cohen's effect size.
  */
 final class Power {
     private Power() {}
 
-    /** w² for one bucket of {@code buckets} that gets {@code excess} (0.01: one percent) too much at the others' cost. */
+    /**
+     * The effect size w² if one of {@code buckets} gets {@code excess} (0.01 for one percent) too many keys at the
+     * others' cost.
+     */
     static double effectOfOneHeavyBucket(int buckets, double excess) {
         double delta = excess / buckets;
         return delta * delta * buckets * (1 + 1.0 / (buckets - 1));
@@ -51,7 +54,7 @@ final class Power {
         return (long) Math.ceil(high / effect);
     }
 
-    /** The statistic's value with a p-value of alpha, by bisection: alpha may be far below what 1 − x can hold. */
+    /** The critical value for alpha. It is found by bisection, because 1 − alpha may round to 1. */
     private static double critical(int degreesOfFreedom, double alpha) {
         double low = 0;
         double high = 100.0 * degreesOfFreedom + 1000;

@@ -8,11 +8,13 @@ import io.jumpmq.stats.BucketCounts.BucketChoice;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Does the suite find what it is there to find? Broken hashes go through the very procedures that the real ones pass. */
+/**
+ * Checks that the suite detects bad hashes. Deliberately broken ones go through the same procedures as the real ones.
+ */
 class PowerTest {
     private static final int BUCKETS = 48;
 
-    /** What any single one of the 18 cases of the 48-bucket test is judged by at least as leniently. */
+    /** The strictest significance level that any of the 18 cases of the 48-bucket test can get. */
     private static final double ALPHA = ErrorBudget.UNIFORMITY / 2 / 18;
 
     @Test
@@ -28,7 +30,7 @@ class PowerTest {
 
     @Test
     void aBucketThatIsOnePercentTooHeavyIsFound() {
-        // One key in 4,700 of the others' is taken over: 1/47 · 47/48 · 1 % of all keys.
+        // Diverts one in 4,700 of the other buckets' keys, which is 1/47 · 47/48 · 1 % of all keys.
         assertIsFound((hash, buckets) -> {
             int bucket = HashAlgorithm.JUMP.bucket(hash, buckets);
             boolean diverted = Long.remainderUnsigned(KeyFamily.mix(hash), 4_700) == 0;
@@ -37,9 +39,9 @@ class PowerTest {
     }
 
     @Test
-    void theSlipOfMathAbsIsFound() {
+    void theOverflowOfMathAbsIsFound() {
         BucketChoice slip = (hash, buckets) -> Math.abs((int) hash) % buckets;
-        // Evenly spread but for one hash in 2³²: no sample finds it, so the corner cases do.
+        // Only one hash in 2³² is affected, so no sample finds the bug and the corner cases must.
         assertThat(slip.bucket(Integer.MIN_VALUE, BUCKETS)).isNegative();
     }
 
@@ -52,7 +54,8 @@ class PowerTest {
             counts[roundRobin.bucket(i, BUCKETS)]++;
         }
         assertThat(GoodnessOfFit.uniform(counts).pValue()).isGreaterThan(1 - 1e-9);
-        // Two keys in three by chance, the third in turn: no single p-value is remarkable, all of them together are.
+        // Two keys in three are assigned at random and the third in turn. No single p-value is unusual, but their
+        // distribution is.
         double p = PValueTest.uniformityOfPValues(
                 HashAlgorithm.JUMP,
                 (hash, buckets) -> Long.remainderUnsigned(hash, 3) > 0

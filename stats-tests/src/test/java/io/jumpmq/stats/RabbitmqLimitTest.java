@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Why {@code rabbitmq} is not the default: its bucket depends on 21 bits of the key's hash, so beyond about a million
- * keys the unevenness of those 2²¹ seeds shows. H₀ as everywhere: 48 equal buckets.
+ * Shows why {@code rabbitmq} is not the default: its bucket depends on 21 bits of the key's hash, so beyond about a
+ * million keys the unevenness of those 2²¹ seeds becomes measurable. H₀: 48 equally likely buckets.
  */
 class RabbitmqLimitTest {
     private static final int BUCKETS = 48;

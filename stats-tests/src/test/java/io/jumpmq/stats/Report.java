@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What a test found, for people: printed, and kept under {@code target/uniformity/}. */
+/** A test's readable results, which are printed and saved under {@code target/uniformity/}. */
 final class Report {
     private static final Path FOLDER = Path.of("target", "uniformity");
 

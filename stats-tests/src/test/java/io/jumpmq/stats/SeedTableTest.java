@@ -23,9 +23,9 @@ class SeedTableTest {
     private static final long ROW_OFFSET = 1_000_000;
 
     /**
-     * Chi-squared for 2…20 queues with 10,000 messages each, beside the critical values at 0.05 and 0.01. With 19 rows
-     * one expects about one above the first even of a perfect hash; the assertion allows as many as chance makes once in
-     * a million tables.
+     * Chi-squared for 2…20 queues with 10,000 messages each, beside the critical values at 0.05 and 0.01. Even with a
+     * perfect hash, about one of the 19 rows exceeds the first value. The assertion fails by chance for one table in a
+     * million.
      */
     @Test
     void tableOfTwoToTwentyQueues() {
@@ -56,12 +56,14 @@ class SeedTableTest {
     }
 
     /**
-     * The old ring put each queue on a circle at as many random points as its weight says; a queue's share is the length
-     * of the arcs before its points. Such arcs are exponential, whatever the hash: evenness is bought with points only.
+     * The old ring put each queue on a circle at as many random points as its weight; a queue's share is the length of
+     * the arcs before its points. Such arcs are exponentially distributed whatever the hash, so only more points make
+     * the shares more even.
      *
      * <p>Setting: 48 equal queues, as in issue 37 of rabbitmq-consistent-hash-exchange (2018). That report's standard
      * deviations, about 2,400 before and 120 after, fit 700,000 messages and 36 points a queue: for jump, √(14,583 ·
-     * 47/48) = 119.5; for the ring 14,583/√36 = 2,430. Both numbers are inferred from that, not quoted.
+     * 47/48) = 119.5; for the ring 14,583/√36 = 2,430. The message count and the points are inferred from that, not
+     * quoted.
      */
     @Test
     void oldRingOfRandomPointsAgainstJump() {

@@ -9,9 +9,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * H₀: every key of a family goes to each bucket with the same probability, so that a destination's share is its weight's
- * share. One family of tests for all algorithms, bucket counts, weights and key families, at {@link
- * ErrorBudget#UNIFORMITY} in all.
+ * H₀: every key of a family goes to each bucket with the same probability, so that a destination's share is
+ * proportional to its weight. All algorithms, bucket counts, weights and key families form one family of tests, with
+ * the total error rate {@link ErrorBudget#UNIFORMITY}.
  */
 class UniformityTest {
     private static final int[] BUCKET_COUNTS = IntStream.concat(
@@ -21,9 +21,9 @@ class UniformityTest {
     private static final int SAMPLE = 1 << 20;
 
     /**
-     * {@code rabbitmq} draws from 2²¹ seeds whose own counts are uneven: at 4,800 buckets a million keys show it (field
-     * data: chi-squared 7,171 on 4,799 degrees of freedom). H₀ is what it is meant to do, so it is tested where its
-     * known limit is not yet visible; {@link RabbitmqLimitTest} shows where it is.
+     * The {@code rabbitmq} algorithm draws from 2²¹ seeds whose own counts are uneven. At 4,800 buckets a million keys
+     * reveal this (field data: chi-squared 7,171 on 4,799 degrees of freedom). It is therefore tested with a sample
+     * below its known limit, which {@link RabbitmqLimitTest} demonstrates.
      */
     private static final int RABBITMQ_SAMPLE = 100_000;
 
@@ -68,12 +68,11 @@ class UniformityTest {
         assertThat(holm.rejected(ErrorBudget.UNIFORMITY / 2)).isEmpty();
     }
 
-    /** The sample is so large that one bucket of 48 with 1 % too much would be found with probability 0.99. */
+    /** The sample is large enough to detect an excess of 1 % in one of 48 buckets with probability 0.99. */
     @Test
     void noBucketOf48IsEvenOnePercentTooHeavy() {
         int cases = KeyFamily.values().length * 2;
-        double alpha =
-                ErrorBudget.UNIFORMITY / 2 / cases; // Holm's strictest step: what any single case is sure to get.
+        double alpha = ErrorBudget.UNIFORMITY / 2 / cases; // Holm's strictest level for a single case.
         double effect = Power.effectOfOneHeavyBucket(POWER_BUCKETS, EXCESS);
         long sample = Power.sampleSize(POWER_BUCKETS - 1, alpha, POWER, effect);
         Holm holm = new Holm();

@@ -1,12 +1,12 @@
 package io.jumpmq.ring.hash;
 
 /**
- * The bucket choice of RabbitMQ's consistent-hash exchange: jump consistent hash, but drawing from Erlang's generator
- * {@code exs1024} (xorshift1024*, S. Vigna, "An experimental exploration of Marsaglia's xorshift generators,
- * scrambled", 2016) seeded with three times the key's hash.
+ * The bucket choice of RabbitMQ's consistent-hash exchange. It is jump consistent hash with Erlang's generator {@code
+ * exs1024} (xorshift1024*, S. Vigna, "An experimental exploration of Marsaglia's xorshift generators, scrambled",
+ * 2016), whose three seed values are all the key's hash.
  *
- * <p>The seed keeps the low 21 bits of the hash: beyond about two million different keys it repeats itself, and small
- * unevennesses of those two million show.
+ * <p>The seed uses only the low 21 bits of the hash. Beyond about two million distinct keys the seeds repeat, and the
+ * small unevenness of those seeds becomes measurable.
  */
 final class ErlangJump {
     private static final int STATE_WORDS = 16;
@@ -56,9 +56,9 @@ final class ErlangJump {
         }
     }
 
-    /** The nearest double of an unsigned integer, as Erlang rounds it. */
+    /** Converts an unsigned integer to the nearest double, as Erlang does. */
     private static double toUnsignedDouble(long unsigned) {
-        // Halving an odd number would lose the bit that decides between two neighbours: it is kept as a sticky bit.
+        // Halving an odd number would lose the bit that decides the rounding, so it is kept as a sticky bit.
         return unsigned >= 0 ? unsigned : ((unsigned >>> 1) | (unsigned & 1)) * 2.0;
     }
 }

@@ -4,15 +4,15 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 
 /**
- * How a key becomes a bucket. Two steps, so that one hash can be looked up in rings of different sizes:
+ * Maps a key to a bucket. There are two steps, so that one hash can be looked up in rings of different sizes:
  *
  * <ol>
- *   <li>{@code hash(key)}: the key's 64-bit hash;
- *   <li>{@link #bucket}: one of {@code n} buckets, each with probability 1/n over random keys, such that going from
- *       {@code n} to {@code n + 1} buckets moves a key either nowhere or to bucket {@code n}.
+ * <li>{@code hash(key)} gives the key's 64-bit hash.
+ * <li>{@link #bucket} picks one of {@code n} buckets, each with probability 1/n over random keys. When {@code n} grows
+ *     by one, a key either stays or moves to the new bucket.
  * </ol>
  *
- * <p>A bucket's number is part of what operators rely on: the golden vectors in the tests pin it for good.
+ * <p>Operators rely on a key's bucket never changing, so golden vectors in the tests pin it.
  */
 public enum HashAlgorithm {
     /** XXH3-64 of the key, then {@link JumpHash}. The default. */
@@ -112,9 +112,9 @@ public enum HashAlgorithm {
     }
 
     /**
-     * The algorithm that goes by {@code text} in arguments, settings and files.
+     * The algorithm with this name in arguments, settings and files.
      *
-     * @throws IllegalArgumentException when there is none; the message lists those that there are
+     * @throws IllegalArgumentException if there is none; the message lists the valid names
      */
     public static HashAlgorithm named(String text) {
         for (HashAlgorithm algorithm : values()) {
@@ -139,8 +139,8 @@ public enum HashAlgorithm {
     }
 
     /**
-     * The hash of an integer key, such as an integer header. All but {@link #RABBITMQ} hash its decimal text, so that 5
-     * and "5" meet.
+     * The hash of an integer key, such as an integer header. All algorithms except {@link #RABBITMQ} hash its decimal
+     * text, so that 5 and "5" get the same bucket.
      */
     public abstract long hash(long key);
 
@@ -150,17 +150,19 @@ public enum HashAlgorithm {
      */
     public abstract long hash(double key);
 
-    /** The hash of a truth value: of the texts "true" and "false", but for {@link #RABBITMQ}, which hashes atoms. */
+    /**
+     * The hash of a boolean key: that of the text "true" or "false", except for {@link #RABBITMQ}, which hashes atoms.
+     */
     public long hashOfBoolean(boolean key) {
         return key ? Xxh3.TRUE : Xxh3.FALSE;
     }
 
-    /** The one hash of all messages that lack the header or property to be hashed. */
+    /** The hash of every message that lacks the header or property to be hashed. */
     public long hashOfNothing() {
         return hash(NO_BYTES, 0, 0);
     }
 
-    /** The one hash of all messages whose header is an array without elements. */
+    /** The hash of every message whose header is an empty array. */
     public long hashOfEmptyArray() {
         return hashOfNothing();
     }

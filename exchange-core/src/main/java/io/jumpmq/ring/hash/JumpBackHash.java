@@ -5,8 +5,8 @@ import com.dynatrace.hash4j.consistent.ConsistentHashing;
 
 /**
  * JumpBackHash: O. Ertl, "JumpBackHash: Say Goodbye to the Modulo Operation to Distribute Keys Uniformly to Buckets",
- * 2024 (<a href="https://arxiv.org/abs/2403.18682">arXiv:2403.18682</a>), by its author's library hash4j, over
- * SplitMix64. This hasher keeps its state in locals, so that all threads share it.
+ * 2024 (<a href="https://arxiv.org/abs/2403.18682">arXiv:2403.18682</a>). This uses the author's library hash4j with
+ * SplitMix64. The hasher keeps its state in local variables, so all threads can share it.
  */
 final class JumpBackHash {
     private static final ConsistentBucketHasher HASHER = ConsistentHashing.jumpBackHashSplitMix64();

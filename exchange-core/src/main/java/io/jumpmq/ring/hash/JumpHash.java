@@ -27,8 +27,8 @@ final class JumpHash {
     }
 
     /**
-     * ⌊from · 2³¹ / divisor⌋. A 64-bit integer division is slow on many processors, so it serves only if the remainder shows that the
-     * floating-point result is wrong.
+     * Computes ⌊from · 2³¹ / divisor⌋. A 64-bit integer division is slow on many processors, so it is used only if the
+     * remainder shows that the floating-point result is wrong.
      */
     static long jump(long from, long divisor) {
         long dividend = from << 31;

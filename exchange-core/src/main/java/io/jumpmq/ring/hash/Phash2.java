@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Erlang's {@code erlang:phash2/1} for binaries, lists of binaries and floats, and its values for the few atoms that can be a header's
- * value: 27 bits. It rests on the 96-bit mix of B. Jenkins, "Hash Functions", Dr. Dobb's Journal, 1997.
+ * Erlang's 27-bit {@code erlang:phash2/1} for binaries, lists of binaries and floats, and its values for the few atoms
+ * that a header can hold. It is based on the 96-bit mix of B. Jenkins, "Hash Functions", Dr. Dobb's Journal, 1997.
  */
 final class Phash2 {
-    /** phash2 of the atom {@code undefined}, which RabbitMQ hashes where there is no header. */
+    /** phash2 of the atom {@code undefined}, which RabbitMQ hashes if the header is missing. */
     static final long ATOM_UNDEFINED = 45914356;
 
     static final long ATOM_TRUE = 506293;
@@ -34,7 +34,7 @@ final class Phash2 {
         return afterBinary(0, key, offset, length) & MASK;
     }
 
-    /** Of a list with at least one binary. */
+    /** The hash of a non-empty list of binaries. */
     static long ofBinaries(List<byte[]> keys) {
         int hash = 0;
         for (byte[] key : keys) {
@@ -43,7 +43,7 @@ final class Phash2 {
         return lastMix(LIST_END + NIL_TAG, LIST_END, hash) & MASK;
     }
 
-    /** The 32-bit hash of what came before, continued with a binary. */
+    /** Continues a 32-bit hash with a binary. */
     private static int afterBinary(int before, byte[] key, int offset, int length) {
         if (length == 0) {
             return BINARY_START + before;
@@ -54,8 +54,8 @@ final class Phash2 {
         int at = offset;
         int left = length;
         for (; left >= BLOCK; left -= BLOCK, at += BLOCK) {
-            // Jenkins' mix of (a, b, c) after a block was added, written out: a method can return only one of the
-            // three.
+            // Adds a block and applies Jenkins' mix to (a, b, c). The mix is inlined, because a method could return
+            // only one of the three.
             a += word(key, at, 4);
             b += word(key, at + 4, 4);
             c += word(key, at + 8, 4);
@@ -69,7 +69,7 @@ final class Phash2 {
             b = b - c - a ^ a << 10;
             c = c - a - b ^ b >>> 15;
         }
-        // The last block: the low byte of its third word is the length's place.
+        // The last block. The low byte of its third word is reserved for the length.
         a += word(key, at, left);
         b += word(key, at + 4, left - 4);
         c += length + (word(key, at + 8, left - 8) << 8);
@@ -77,11 +77,11 @@ final class Phash2 {
     }
 
     static long ofDouble(double key) {
-        long bits = Double.doubleToRawLongBits(key == 0.0 ? 0.0 : key); // -0.0 and 0.0 are one term.
+        long bits = Double.doubleToRawLongBits(key == 0.0 ? 0.0 : key); // Erlang hashes -0.0 as 0.0.
         return lastMix(FLOAT_START + (int) (bits >>> 32), FLOAT_START + (int) bits, 0) & MASK;
     }
 
-    /** The third word of Jenkins' mix: all that is left to ask for when nothing follows. */
+    /** The third word of Jenkins' mix, which is the only one needed after the last block. */
     private static int lastMix(int a, int b, int c) {
         a = a - b - c ^ c >>> 13;
         b = b - c - a ^ a << 8;
@@ -94,7 +94,7 @@ final class Phash2 {
         return c - a - b ^ b >>> 15;
     }
 
-    /** Up to four bytes, little-endian; none when {@code available} is not positive. */
+    /** Reads up to four bytes, little-endian. Returns 0 if {@code available} is not positive. */
     private static int word(byte[] key, int at, int available) {
         int word = 0;
         for (int i = Math.min(available, 4) - 1; i >= 0; i--) {

@@ -5,14 +5,14 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** XXH3-64 with seed 0, as published with xxHash 0.8, by hash4j. */
+/** XXH3-64 with seed 0, as published with xxHash 0.8. The implementation is hash4j's. */
 final class Xxh3 {
     private static final Hasher64 HASHER = Hashing.xxh3_64();
 
     static final long TRUE = hashText("true");
     static final long FALSE = hashText("false");
 
-    /** What the longest decimal text takes: Long.MIN_VALUE has 19 digits and a sign. */
+    /** The length of the longest decimal text: Long.MIN_VALUE has 19 digits and a sign. */
     private static final int SCRATCH_BYTES = 20;
 
     private static final ThreadLocal<byte[]> SCRATCH = ThreadLocal.withInitial(() -> new byte[SCRATCH_BYTES]);
@@ -39,7 +39,7 @@ final class Xxh3 {
         return HASHER.hashBytesToLong(text, start, SCRATCH_BYTES - start);
     }
 
-    /** The hash of the eight bytes of the number's IEEE 754 form, big-endian; both zeroes are one number. */
+    /** The hash of the number's eight IEEE 754 bytes, big-endian. -0.0 is hashed as 0.0. */
     static long hashBits(double key) {
         byte[] bytes = SCRATCH.get();
         long bits = Double.doubleToLongBits(key == 0.0 ? 0.0 : key);

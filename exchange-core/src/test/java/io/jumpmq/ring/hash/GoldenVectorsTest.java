@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestFactory;
  */
 class GoldenVectorsTest {
     @TestFactory
-    Stream<DynamicTest> jump() throws IOException {
+    Stream<DynamicTest> jumpMatchesItsGoldenVectors() throws IOException {
         List<String[]> rows = rows("jump-hash.csv");
         return rows.stream()
                 .skip(1)
@@ -36,7 +36,7 @@ class GoldenVectorsTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> rabbitmq() throws IOException {
+    Stream<DynamicTest> rabbitmqMatchesItsGoldenVectors() throws IOException {
         List<String[]> rows = rows("rabbitmq-hash.csv");
         return rows.stream()
                 .skip(1)

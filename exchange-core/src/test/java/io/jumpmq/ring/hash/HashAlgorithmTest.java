@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class HashAlgorithmTest {
     /**
-     * XXH3-64 with seed 0 as the reference implementation prints it ({@code xxhsum -H3}, xxHash 0.8.1), for so many of
-     * the bytes 0123456789012…: it treats each range of lengths in a way of its own.
+     * XXH3-64 with seed 0 as the reference implementation prints it ({@code xxhsum -H3}, xxHash 0.8.1), for prefixes of
+     * 0123456789012… of several lengths. XXH3 has a separate code path for each range of lengths.
      */
     @ParameterizedTest
     @CsvSource({
@@ -44,7 +44,7 @@ class HashAlgorithmTest {
         "1025,5133c7904c99fe38",
         "5000,4000d9d7d361ce12"
     })
-    void xxh3IsThePublishedOne(int length, String hash) {
+    void xxh3MatchesTheReferenceImplementation(int length, String hash) {
         byte[] key = "0123456789".repeat(500).substring(0, length).getBytes(UTF_8);
         for (HashAlgorithm algorithm : List.of(HashAlgorithm.JUMP, HashAlgorithm.JUMP_BACK)) {
             assertThat(HexFormat.of().toHexDigits(algorithm.hash(key))).isEqualTo(hash);
@@ -75,7 +75,7 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, 5, 9, 10, 99, 100, -10, 1234567890123456789L, Long.MAX_VALUE, Long.MIN_VALUE})
-    void anIntegerMeetsItsDecimalText(long integer) {
+    void anIntegerHashesAsItsDecimalText(long integer) {
         byte[] text = Long.toString(integer).getBytes(UTF_8);
         assertThat(HashAlgorithm.JUMP.hash(integer)).isEqualTo(HashAlgorithm.JUMP.hash(text));
         assertThat(HashAlgorithm.JUMP_BACK.hash(integer)).isEqualTo(HashAlgorithm.JUMP_BACK.hash(text));
@@ -83,7 +83,7 @@ class HashAlgorithmTest {
     }
 
     @Test
-    void manyIntegersMeetTheirDecimalText() {
+    void manyIntegersHashAsTheirDecimalText() {
         SplittableRandom random = new SplittableRandom(10);
         for (int i = 0; i < 10_000; i++) {
             long integer = random.nextLong() >> random.nextInt(64);
@@ -92,7 +92,10 @@ class HashAlgorithmTest {
         }
     }
 
-    /** A number's text would not do: Java 17 and 25 write the first as 5.6843418860808015E-14 and 5.684341886080802E-14. */
+    /**
+     * A number's text is not stable: Java 17 and 25 write the first one as 5.6843418860808015E-14 and
+     * 5.684341886080802E-14.
+     */
     @ParameterizedTest
     @ValueSource(doubles = {0x1p-44, 1.5, -2.25, 0.0, Double.MIN_VALUE, Double.NaN, Double.NEGATIVE_INFINITY})
     void aFloatingPointNumberHashesAsItsBytes(double number) {
@@ -102,7 +105,7 @@ class HashAlgorithmTest {
     }
 
     @Test
-    void otherValuesMeetTheirText() {
+    void booleansAndMissingValuesHashAsText() {
         for (HashAlgorithm algorithm : List.of(HashAlgorithm.JUMP, HashAlgorithm.JUMP_BACK)) {
             assertThat(algorithm.hashOfBoolean(true)).isEqualTo(algorithm.hash("true".getBytes(UTF_8)));
             assertThat(algorithm.hashOfBoolean(false)).isEqualTo(algorithm.hash("false".getBytes(UTF_8)));
@@ -113,11 +116,11 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @EnumSource
-    void bothZeroesAreOneNumber(HashAlgorithm algorithm) {
+    void positiveAndNegativeZeroHashAlike(HashAlgorithm algorithm) {
         assertThat(algorithm.hash(-0.0)).isEqualTo(algorithm.hash(0.0));
     }
 
-    /** The recurrence of the paper with integers of any size, beyond the golden rows. */
+    /** Compares with the paper's recurrence in arbitrary-precision integers, beyond the golden rows. */
     @Test
     void jumpIsExactAtEverySize() {
         SplittableRandom random = new SplittableRandom(12);
@@ -130,7 +133,7 @@ class HashAlgorithmTest {
         }
     }
 
-    /** Random keys almost never meet a quotient that floating point rounds across an integer. */
+    /** Random keys almost never produce a quotient that floating point rounds across an integer. */
     @Test
     void aJumpIsExactAtAndBesideWholeQuotients() {
         for (long divisor = 1; divisor <= 1_000; divisor++) {
@@ -164,7 +167,7 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @EnumSource
-    void oneMoreBucketMovesAKeyThereOrNowhere(HashAlgorithm algorithm) {
+    void aKeyStaysOrMovesToTheNewBucket(HashAlgorithm algorithm) {
         SplittableRandom random = new SplittableRandom(13);
         for (int i = 0; i < 300; i++) {
             long hash = algorithm.hash(random.nextLong());
@@ -180,7 +183,7 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @EnumSource
-    void thereIsNoBucketAmongNone(HashAlgorithm algorithm) {
+    void aBucketCountBelowOneIsRefused(HashAlgorithm algorithm) {
         for (int buckets : new int[] {0, -1, Integer.MIN_VALUE}) {
             assertThatThrownBy(() -> algorithm.bucket(1, buckets))
                     .isInstanceOf(IllegalArgumentException.class)
@@ -190,12 +193,12 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @EnumSource
-    void anAlgorithmIsFoundByItsText(HashAlgorithm algorithm) {
+    void anAlgorithmIsFoundByItsName(HashAlgorithm algorithm) {
         assertThat(HashAlgorithm.named(algorithm.toString())).isSameAs(algorithm);
     }
 
     @Test
-    void anUnknownNameIsToldTheKnownOnes() {
+    void theErrorForAnUnknownNameListsTheKnownOnes() {
         assertThatThrownBy(() -> HashAlgorithm.named("JUMP"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("unknown hash algorithm 'JUMP': use one of jump, jump-back, rabbitmq");
@@ -203,16 +206,16 @@ class HashAlgorithmTest {
 
     /** Pins the default algorithms' buckets too: a change here moves every user's keys. */
     @Test
-    void bucketsStayWhatTheyWere() {
+    void theBucketsOfSampleKeysNeverChange() {
         byte[] key = "order-42".getBytes(UTF_8);
         assertThat(buckets(HashAlgorithm.JUMP, key)).containsExactly(0, 6, 6, 211, 9738, 775702);
         assertThat(buckets(HashAlgorithm.JUMP_BACK, key)).containsExactly(0, 0, 32, 80, 2192, 705248);
     }
 
-    /** The same for a hundred thousand keys: a digest of all their buckets. */
+    /** Pins the buckets of a hundred thousand keys by their digest. */
     @ParameterizedTest
     @CsvSource({"jump,3b0ec5f5cb280732", "jump-back,6fbf8e13109b7248", "rabbitmq,81eece451ca9b64c"})
-    void allBucketsStayWhatTheyWere(String name, String digest) {
+    void theDigestOfManyKeysBucketsNeverChanges(String name, String digest) {
         HashAlgorithm algorithm = HashAlgorithm.named(name);
         ByteBuffer all = ByteBuffer.allocate(100_000 * SIZES.length * Integer.BYTES);
         for (int i = 0; i < 100_000; i++) {

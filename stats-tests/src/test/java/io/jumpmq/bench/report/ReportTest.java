@@ -79,7 +79,7 @@ class ReportTest {
     }
 
     @Test
-    void aRegressionDependsOnTheFiguresDirection() {
+    void aRegressionDependsOnWhetherHigherOrLowerIsBetter() {
         assertThat(table.regressions()).containsExactly("10 % worse: Small: per second");
     }
 

@@ -8,7 +8,10 @@ import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.queue.stats.Verdict.Kind;
 import org.junit.jupiter.api.Test;
 
-/** How {@code x-balance=auto} and the verdict respond to the consumers of a {@link Fleet}. The seed is 101, or {@code -Dseed}. */
+/**
+ * How {@code x-balance=auto} and the queue's diagnosis of its backlog respond to the consumers of a {@link Fleet}. The
+ * seed is 101, or {@code -Dseed}.
+ */
 class AutoBalanceTest {
     private static final long SEED = Long.getLong("seed", 101);
     private static final int SHARE = Workload.BUCKETS / Fleet.CONSUMERS;

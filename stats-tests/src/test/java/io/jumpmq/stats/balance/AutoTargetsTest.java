@@ -33,7 +33,7 @@ class AutoTargetsTest {
     private static final double ANY = Double.POSITIVE_INFINITY;
     private static final Map<String, String> FIGURES = new TreeMap<>();
 
-    /** A scenario, and the limits of its p99 latency in seconds, of the moves in percent, and of its utilisation. */
+    /** A scenario with its limits: the p99 latency in seconds, the moved buckets in percent, and the utilisation. */
     @SuppressWarnings("ImmutableEnumChecker") // A scenario is immutable.
     enum Case {
         ZIPF_08(EVEN.withZipf(0.8), 2, ANY, 0),

@@ -62,7 +62,7 @@ class BalanceTargetsTest {
 
     @ParameterizedTest
     @CsvSource({"12,1,0", "12,341,0", "48,1,0", "48,85,0", "12,1,600", "12,20,600", "48,1,600", "48,5,600"})
-    void aMemberWithHalfAsMuchAgainIsRelievedWithinAMinute(int members, int buckets, int fromSecond) {
+    void aMemberWithFiftyPercentExtraLoadIsRelievedWithinAMinute(int members, int buckets, int fromSecond) {
         String name = "1.5-fold in " + buckets + " buckets from second " + fromSecond + ", " + members + " members";
         for (long seed = 1; seed <= SEEDS; seed++) {
             Simulation simulation = new Simulation(members, seed);

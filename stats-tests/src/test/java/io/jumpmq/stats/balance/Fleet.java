@@ -179,7 +179,7 @@ final class Fleet {
                 * workers.stream().mapToDouble(worker -> worker.speed).sum();
     }
 
-    /** With the speed 0, a consumer starts no further message. */
+    /** At speed 0, a consumer starts no further message. */
     void setSpeed(int consumer, double speed) {
         workers.get(consumer).speed = speed;
         workers.get(consumer).work();

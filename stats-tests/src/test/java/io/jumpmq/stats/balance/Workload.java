@@ -36,7 +36,7 @@ final class Workload {
         return new Workload(weights);
     }
 
-    /** The same with further messages, spread evenly over some buckets. */
+    /** Returns a copy with additional messages, spread evenly over these buckets. */
     Workload plus(double share, int[] buckets) {
         double[] weights = shares.clone();
         Arrays.stream(buckets).forEach(bucket -> weights[bucket] += share / buckets.length);

@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Draws the time until all members have all items against the cluster's size, on a logarithmic axis. */
+/** Plots the time until all members have all items against the cluster's size, on a logarithmic axis. */
 final class ConvergenceChart {
     private static final double MAX_SECONDS = 1.5;
     private static final int LEFT = 60;

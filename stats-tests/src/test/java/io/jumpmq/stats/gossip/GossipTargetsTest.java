@@ -89,7 +89,7 @@ class GossipTargetsTest {
 
     @Test
     @Tag("long")
-    void aBurstSurvivesDistanceAndLossAtAThousand() {
+    void aBurstSurvivesDistanceAndLossWithAThousandMembers() {
         checkBadNetworks(1_000, 2);
     }
 
@@ -115,7 +115,7 @@ class GossipTargetsTest {
 
     @Test
     @Tag("long")
-    void aThousandAreQuietAndNoticeACrash() {
+    void aThousandMembersAreQuietAndNoticeACrash() {
         aSmallClusterIsQuietAndNoticesACrash(1_000, 18, 2);
     }
 
@@ -147,12 +147,12 @@ class GossipTargetsTest {
 
     @Test
     @Tag("long")
-    void aPartitionOfAThousandHeals() {
+    void aPartitionOfAThousandMembersHeals() {
         aPartitionHeals(1_000, 500, 1);
     }
 
     @Test
-    void aPausedMemberCatchesUpAndBlamesNoOther() {
+    void aPausedMemberCatchesUpAndDeclaresNoOtherDown() {
         check("pause at 14, seconds", 3, 5, seed -> Scenarios.resumeSeconds(14, seed));
     }
 

@@ -2,7 +2,9 @@ package io.jumpmq.stats.gossip;
 
 import io.jumpmq.gossip.Counter;
 
-/** The measurements. Each builds its own cluster from a seed; a time is infinite if the cluster never got there. */
+/**
+ * The measurements. Each builds its own cluster from a seed. A time is infinite if the cluster never reached the goal.
+ */
 final class Scenarios {
     private static final int BURST_ITEMS = 50;
     private static final int ITEM_BYTES = 100;
@@ -12,7 +14,7 @@ final class Scenarios {
     private Scenarios() {}
 
     /**
-     * @param seconds from the last broadcast until all members have all
+     * @param seconds from the last broadcast until all members have all items
      * @param quietSeconds from the last broadcast until the last payload was sent
      * @param copies how often a member received an item, on average
      */
@@ -42,7 +44,7 @@ final class Scenarios {
         return spread(simulation, count == 1 ? 1_000 : 60_000);
     }
 
-    /** One broadcast into a cluster at rest, as a ring change is. */
+    /** One broadcast into an idle cluster, like a ring change. */
     static Spread single(int size, Network network, long seed) {
         Simulation simulation = warm(size, network, seed);
         simulation.randomNode().publish(ITEM_BYTES);
@@ -65,7 +67,7 @@ final class Scenarios {
         return isReached ? Math.max(0, millis) / 1e3 : Double.POSITIVE_INFINITY;
     }
 
-    /** What a member sends in a second at rest after a burst, with IP and UDP headers. */
+    /** The bytes that an idle member sends per second after a burst, including IP and UDP headers. */
     static double idleBytesPerSecond(int size, long seed) {
         Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
         burst(simulation);
@@ -87,7 +89,7 @@ final class Scenarios {
         return simulation.downVerdicts();
     }
 
-    /** From a crash until all members have the member as down, at 5 % loss. */
+    /** The time from a crash until all members regard the member as down, at 5 % loss. */
     static double crashSeconds(int size, long seed) {
         Simulation simulation = warm(size, Network.tenRegions(0.05), seed);
         long start = simulation.nowMillis();
@@ -96,7 +98,10 @@ final class Scenarios {
         return seconds(isKnown && simulation.isMembershipKnown(), simulation.lastMemberChangeMillis() - start);
     }
 
-    /** From the end of a partition of 60 s, with a burst on both sides, until all have all items and all members as alive. */
+    /**
+     * The time from the end of a 60 s partition, with a burst on both sides, until all members have all items and
+     * regard each other as alive.
+     */
     static double healSeconds(int size, int cutOff, long seed) {
         Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
         simulation.nodes().subList(0, cutOff).forEach(node -> node.moveToSide(1));
@@ -110,7 +115,7 @@ final class Scenarios {
         return secondsUntilEqual(simulation);
     }
 
-    /** From the end of a pause of 30 s, during which the member missed a burst, until all are equal. */
+    /** The time from the end of a 30 s pause, during which a member missed a burst, until all members agree. */
     static double resumeSeconds(int size, long seed) {
         Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
         burst(simulation);
@@ -124,7 +129,7 @@ final class Scenarios {
         return simulation.downVerdicts() == verdicts ? seconds : Double.POSITIVE_INFINITY;
     }
 
-    /** From a member's restart without state, some time after its crash, until all are equal. */
+    /** The time from a crashed member's restart without state until all members agree. */
     static double restartSeconds(int size, long downMillis, long seed) {
         Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
         burst(simulation);

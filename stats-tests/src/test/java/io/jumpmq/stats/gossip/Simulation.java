@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * their real size, but are not encrypted, which would take most of the time.
  */
 final class Simulation {
-    /** IPv4 and UDP. */
+    /** The IPv4 and UDP headers. */
     static final int PACKET_HEADER_BYTES = 28;
 
     /** More than the longest delay of a datagram or a timer. */
@@ -59,7 +59,7 @@ final class Simulation {
     private long lastMemberChangeMillis;
     private long downVerdicts;
 
-    /** A cluster whose members know each other. */
+    /** Creates a cluster whose members know each other. */
     Simulation(int size, Network network, long seed) {
         this.network = network;
         this.random = new SplittableRandom(seed);
@@ -79,7 +79,7 @@ final class Simulation {
         }
     }
 
-    /** One member, through all its restarts. */
+    /** One member, across all its restarts. */
     final class Node implements GossipOutput {
         private final int index;
         private final long id;
@@ -119,7 +119,7 @@ final class Simulation {
 
         private void onItem(long stream, long sequence, byte[] payload) {
             if (heads.merge(stream, 1L, Long::sum)
-                    == sequence) { // Any other is out of order, and leaves the member incomplete.
+                    == sequence) { // An out-of-order item is not counted, so the member stays incomplete.
                 delivered++;
             }
             lastDeliveryMillis = nowMillis;
@@ -180,7 +180,7 @@ final class Simulation {
             isCrashed = true;
         }
 
-        /** Starts again with no state but the address of one other member. */
+        /** Restarts the member with no state except the address of one other member. */
         void restart(Node seed) {
             isCrashed = false;
             timerMillis = Long.MAX_VALUE;
@@ -199,7 +199,7 @@ final class Simulation {
             socketBuffer.clear();
         }
 
-        /** Only members of the same side reach each other. */
+        /** Moves the member to a side of a partition. Only members on the same side reach each other. */
         void moveToSide(int newSide) {
             side = newSide;
         }
@@ -243,7 +243,10 @@ final class Simulation {
         return nodes.stream().allMatch(node -> node.isCrashed || node.delivered == publishedItems);
     }
 
-    /** Whether each running member has all others as alive in their current generation, and the crashed ones as down. */
+    /**
+     * Whether each running member regards all running ones as alive in their current generation, and the crashed ones
+     * as down.
+     */
     boolean isMembershipKnown() {
         return nodes.stream().allMatch(node -> node.isCrashed || knowsAll(node));
     }
