@@ -149,7 +149,7 @@ class EffectsTest {
                         Map.of(),
                         QueueSettings::consumerTimeoutMillis,
                         OptionalLong.of(5),
-                        "session.amqp091.ConsumerTimeoutTest#whatWasFetchedIsHeldNoLonger"));
+                        "session.amqp091.ConsumerTimeoutTest#theTimeoutAlsoAppliesToBasicGet"));
         effects.put(
                 "x-elastic", new Effect(true, Map.of(), settings -> settings.elastic() != null, true, ELASTIC_TEST));
         effects.put(
