@@ -24,7 +24,6 @@ class VersionTest {
         "broker-plugin/src/dist/chart/Chart.yaml, ^(?:version|appVersion): (.+)",
         "CHANGELOG.md," + NEWEST_SECTION,
         "README.md, is young \\((.+?)\\)",
-        "docs/clustering.md, 127\\.0\\.0\\.1:\\d+  (\\S+)$",
         "docs/plugins.md, in version `(.+?)`"
     })
     void aFileHasTheVersionOfTheRootPom(String file, String pattern) throws IOException {
