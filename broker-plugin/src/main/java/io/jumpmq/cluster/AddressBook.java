@@ -38,7 +38,7 @@ final class AddressBook {
         this.cluster = cluster;
     }
 
-    /** Answers other nodes from now on: the catalog is loaded. */
+    /** Starts to answer other nodes. Call it once the catalog is loaded. */
     void serve() {
         rpc.serve(Rpc.Subject.ADDRESSES, request -> {
             receive(request);
@@ -46,7 +46,7 @@ final class AddressBook {
         });
     }
 
-    /** A member at its newest known address; null if it is none. */
+    /** A member at its newest known address; null if the node is not a member. */
     @Nullable Member member(NodeId node) {
         Member recorded = cluster.get().member(node);
         return recorded == null ? null : newest(recorded);
@@ -57,7 +57,10 @@ final class AddressBook {
         return move != null && move.recorded.equals(recorded) ? move.announced : recorded;
     }
 
-    /** Exchanges addresses with the node at this one, and then with each member that it knows at another address than this node does. */
+    /**
+     * Exchanges addresses with the node at this address, and then with each member for which that node knows another
+     * address.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The links log what fails, and the caller tries again.
     void exchange(String host, int port) {
         ask(host, port)
@@ -69,7 +72,7 @@ final class AddressBook {
         return rpc.call(host, port, Rpc.Subject.ADDRESSES, encode()).thenApply(this::receive);
     }
 
-    /** This node first, then the other members. */
+    /** Encodes this node first, and then the other members. */
     private byte[] encode() {
         List<Member> members = new ArrayList<>(List.of(self));
         cluster.get().members().stream()

@@ -30,27 +30,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The catalog as it follows the log: it decides each request where the log has it, records what comes of that together with how far it has
- * come, and makes the changes. When it cannot go on, or finds that its rings are others than the leader's, it stops there, and what it has
- * goes on being used. On the catalog's loop.
+ * The catalog as the state machine of the cluster's log. It decides each request in log order, stores the changes
+ * together with the applied index, and applies them. If it cannot continue, or its rings differ from the leader's, it
+ * stops following the log and keeps serving its current state. It runs on the catalog's loop.
  */
 final class CatalogReplica implements StateMachine {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** A part of a snapshot, unless a single change is larger. */
+    /** The size of one snapshot chunk, unless a single change is larger. */
     private static final int PART_BYTES = 512 << 10;
 
-    /** Of what a difference makes, this much is recorded at once. */
+    /** When a snapshot is installed, this many changes are stored at a time. */
     private static final int DIFFERENCE_CHANGES = 5_000;
 
-    /** Told what became of a request when it is applied. */
+    /** Receives the result of each request when it is applied. */
     interface Listener {
         void decided(Incarnation origin, long number, Outcome outcome);
 
-        /** The log is applied up to here. */
+        /** The log has been applied up to this index. */
         void applied(long index);
 
-        /** Many entries were skipped: what became of their requests is in the catalog. */
+        /** A snapshot has replaced many entries. The results of their requests are in the catalog. */
         void installed(Catalog catalog);
 
         void stopped(String why);
@@ -66,7 +66,7 @@ final class CatalogReplica implements StateMachine {
     private final AgreedRings rings;
     private long appliedIndex;
 
-    /** What the entries since the last snapshot take. */
+    /** The size of the entries since the last snapshot. */
     private long entryBytes;
 
     private Entry.@Nullable RingDigest newestDigest;
@@ -74,9 +74,9 @@ final class CatalogReplica implements StateMachine {
     private String alarm = "";
 
     /**
-     * One that goes on where the catalog has come to.
+     * Creates a replica that continues from the catalog's applied index.
      *
-     * @param defects told of what may not happen: the node has to end
+     * @param defects receives errors after which the node must stop
      */
     CatalogReplica(
             Incarnation self,
@@ -102,17 +102,17 @@ final class CatalogReplica implements StateMachine {
         return entryBytes;
     }
 
-    /** Why it does not follow the log any more; empty: it does. */
+    /** Why it no longer follows the log; empty while it does. */
     String alarm() {
         return alarm;
     }
 
-    /** What the rings were at the last entry that wanted to know; null: none did yet. */
+    /** The digest of the rings at the last entry that asked for one; null if none has. */
     Entry.@Nullable RingDigest newestDigest() {
         return newestDigest;
     }
 
-    /** Whether routes may have changed since the rings were last noted. */
+    /** Whether routes may have changed since the last digest of the rings. */
     boolean hasNewRings() {
         return ringVersion != machine.catalog().routingVersion();
     }
@@ -123,7 +123,10 @@ final class CatalogReplica implements StateMachine {
         listener.stopped(why);
     }
 
-    /** What has diverged in an earlier life must neither apply more nor lead: healthy nodes would stop at its digests. */
+    /**
+     * A replica that diverged before a restart must neither apply entries nor lead, because its digests would stop the
+     * healthy nodes.
+     */
     void stopIfDiverged() {
         Change.Diverged diverged = machine.catalog().cluster().diverged();
         if (diverged != null) {
@@ -207,12 +210,13 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * One after the other, up to the first that is refused. Each is recorded by itself, so that a start in the middle goes on from there: with all entries
-     * before this one, for what they noted of the rings is not to be noted again.
+     * Applies the steps in order, up to the first that is refused. Each is stored separately, so that a restart in the
+     * middle continues from there. Each is stored with the index of the previous entry, so that earlier ring digests
+     * are not taken again.
      *
-     * @param index the entry
-     * @param isLast whether it is applied with the last of them
-     * @return whether there was room for them
+     * @param index the index of the entry
+     * @param isLast whether the last step completes the entry
+     * @return false if the disk had no space for them
      */
     private boolean applySteps(List<Request> steps, long index, boolean isLast) throws IOException {
         for (int i = 0; i < steps.size(); i++) {
@@ -229,7 +233,7 @@ final class CatalogReplica implements StateMachine {
         return true;
     }
 
-    /** It was decided before, or nobody waits for it: its node has ended since, or is no member. */
+    /** Whether a request must be skipped: it was decided before, or its node has restarted or left the cluster. */
     private boolean isKnown(Request request) {
         Catalog catalog = machine.catalog();
         Incarnation origin = request.origin();
@@ -240,10 +244,10 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Decides a request and does what comes of it.
+     * Decides a request and applies its changes.
      *
-     * @param index up to where the log is applied with it
-     * @return whether there was room for it
+     * @param index the applied index to store with it
+     * @return false if the disk had no space for it
      */
     private boolean apply(Request request, long index) throws IOException {
         Decision decision = NOTHING;
@@ -255,7 +259,7 @@ final class CatalogReplica implements StateMachine {
             outcome = tooLarge == null ? new Outcome.Committed(decision.changes()) : tooLarge;
         } catch (RefusedCommandException e) {
             outcome = new Outcome.Refused(e.index(), e.reason());
-        } catch (RuntimeException e) { // Nothing has changed, and so it is on every node.
+        } catch (RuntimeException e) { // The decision failed before anything changed, and it fails alike on every node.
             LOG.error(
                     "Internal error while evaluating catalog commands {}",
                     request.batch().commands(),
@@ -312,8 +316,9 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Notes that this node is no member any more, as others have it from an entry that may never come here. That is not in the log's
-     * order, so entries that do come would be decided otherwise than elsewhere: it follows no further.
+     * Records that this node is no longer a member, which others know from an entry that may never arrive here. This
+     * happens outside the log's order, so later entries would be decided differently than on other nodes. The replica
+     * therefore stops following the log.
      */
     void remove(NodeId self) {
         try {
@@ -344,7 +349,7 @@ final class CatalogReplica implements StateMachine {
         try {
             record(List.of(new Change.LogApplied(index)));
             appliedIndex = index;
-            recorder.flush(); // The engine forgets its entries, and this node must not need them.
+            recorder.flush(); // The engine is about to discard its entries, so their changes must be on disk.
         } catch (IOException e) {
             stop("store failure: " + e.getMessage());
             throw new IllegalStateException(e);
@@ -382,7 +387,7 @@ final class CatalogReplica implements StateMachine {
     public void installSnapshot(long index, List<Object> parts) {
         entryBytes = 0;
         if (index <= appliedIndex || !alarm.isEmpty()) {
-            return; // A start finds the catalog as it was, which is later.
+            return; // At startup the stored catalog is already newer than the snapshot.
         }
         try {
             install(index, decode(parts));
@@ -393,7 +398,7 @@ final class CatalogReplica implements StateMachine {
         }
     }
 
-    /** In parts, if there is much: a start in the middle goes on from there. */
+    /** Installs a large snapshot in parts, so that a restart in the middle continues from there. */
     private void install(long index, List<Change> snapshot) throws IOException {
         List<Change> changes = new ArrayList<>(CatalogDifference.between(machine.catalog(), snapshot));
         changes.removeIf(Change.LogApplied.class::isInstance);
@@ -401,7 +406,7 @@ final class CatalogReplica implements StateMachine {
         for (int from = 0, to; from < changes.size(); from = to) {
             to = Math.min(from + DIFFERENCE_CHANGES, changes.size());
             if (to < changes.size() && changes.get(to) instanceof Change.Placement) {
-                to++; // If a queue's declaration came without it, the node that declared it would lead it.
+                to++; // A queue's placement must stay with its declaration, or else the declaring node would lead it.
             }
             if (!record(changes.subList(from, to))) {
                 stop(DISK_FULL);

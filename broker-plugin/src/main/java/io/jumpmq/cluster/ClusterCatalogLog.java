@@ -27,24 +27,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog's order as the nodes of a cluster agree on it. What is proposed here is handed to the leader, and again when that may have
- * lost it; every node decides it where it stands in the log, and this one answers when it has done so itself. Without a leader for longer
- * than an election takes, everything is refused at once. On the catalog's loop.
+ * The catalog log of a cluster. It sends each proposal to the leader, and again if the leader may have lost it. Every
+ * node decides the proposal at its place in the log, and this node answers once it has done so itself. If there is no
+ * leader for longer than an election takes, all proposals are refused at once. It runs on the catalog's loop.
  */
 public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Listener {
-    /** Of one request, and so of an entry of the log. */
+    /** The size limit of one request, and so of a log entry. */
     static final long MAX_REQUEST_BYTES = 32 << 20;
 
-    /** Requests of one turn share an entry, up to this much. */
+    /** The requests of one turn share an entry up to this size. */
     private static final long ENTRY_BYTES = 256 << 10;
 
-    /** A leader that is lost has a successor by then, unless there is no majority. */
+    /** A lost leader has a successor within this time, unless there is no majority. */
     private static final long ELECTION_MILLIS = 3_000;
 
-    /** Nobody waits longer than this for an answer. */
+    /** The longest wait for the result of a proposal. */
     private static final long PATIENCE_MILLIS = 10_000;
 
-    /** So long is waited for nodes that have not applied what this one has. */
+    /** How long to wait for nodes that have not applied what this one has. */
     private static final long OTHERS_MILLIS = 3_000;
 
     private static final long TICK_MILLIS = 500;
@@ -66,7 +66,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private final long propagationMillis;
     private final OwnRequests requests;
 
-    /** What this node, as the leader, is going to append when the turn ends. */
+    /** The requests that this node, as the leader, appends when the turn ends. */
     private final List<byte[]> accepted = new ArrayList<>();
 
     private final List<Consumer<Long>> followers = new ArrayList<>();
@@ -74,7 +74,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private @Nullable CatalogReplica replica;
     private @Nullable Engine engine;
     private @Nullable AppliedWaits waits;
-    /** The disk is full as long as it has no room for so much. */
+    /** The disk counts as full until it has space for this many bytes. */
     private long wantedBytes = ENTRY_BYTES;
 
     private boolean handing;
@@ -108,7 +108,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return member == null ? node.toString() : member.name();
     }
 
-    /** Begins to follow the log, from where the catalog has come to. */
+    /** Starts to follow the log from the catalog's applied index. */
     void start(AppliedWaits newWaits, Function<CatalogReplica, Engine> newEngine) {
         CatalogReplica following = new CatalogReplica(
                 self,
@@ -127,7 +127,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         loop.scheduleTick(this::tick, TICK_MILLIS);
     }
 
-    /** The process ends, or must not go on: what was written counts. */
+    /** Stops following the log. What was written stays valid for the next start. */
     void stop() {
         stopped = true;
         if (engine != null) {
@@ -135,7 +135,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** The cluster has gone on without this node, whose next start has to know that, too. */
+    /** Stores that the cluster has removed this node, because its next start must know that too. */
     void endMembership() {
         Objects.requireNonNull(replica, "started").remove(self.node());
     }
@@ -145,7 +145,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         Objects.requireNonNull(replica, "started").contradicted();
     }
 
-    /** Told whenever the log is applied up to another index. */
+    /** Adds a listener that receives each new applied index. */
     void follow(Consumer<Long> follower) {
         followers.add(follower);
     }
@@ -163,12 +163,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return replica == null ? catalog().cluster().appliedIndex() : replica.appliedIndex();
     }
 
-    /** Why this node does not follow the log any more; empty: it does. */
+    /** Why this node no longer follows the log; empty while it does. */
     String alarm() {
         return replica == null ? "" : replica.alarm();
     }
 
-    // What is asked here.
+    // Proposals of this node.
 
     @Override
     public void propose(Batch batch, Consumer<Outcome> answer) {
@@ -211,7 +211,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** In one request, if all nodes know such and nothing speaks against any of them; else the first alone. */
+    /**
+     * Proposes the commands as one sequence if all nodes support sequences and none of the commands is refused at once.
+     * Otherwise it proposes only the first.
+     */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         boolean isSequence = batch.commands().size() > 1
@@ -238,12 +241,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     public void awaitPropagation(Runnable then) {
         if (waits == null) {
             then.run();
-        } else { // In a turn of its own: the wait may end while an entry is being applied.
+        } else { // This runs in a separate turn, because the wait may end while an entry is being applied.
             waits.propagation(appliedIndex(), propagationMillis).thenRun(() -> loop.submit(Runnable::run, then));
         }
     }
 
-    /** Null: it may be asked for. */
+    /** The outcome of a batch that need not or cannot enter the log; null if it may be proposed. */
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
         for (int i = 0; i < batch.commands().size(); i++) {
             try { // An older node that cannot read an entry stops following the log.
@@ -265,18 +268,21 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return isDiskFull() && !takesAway(batch, false) ? Outcome.noRoom() : null;
     }
 
-    /** What everybody is told now who wants something changed; null: it may be asked for. */
+    /** The refusal that every proposal gets now; null if proposals are possible. */
     private @Nullable Outcome refusal() {
         String reason = whyNot();
         if (reason != null) {
             return new Outcome.NoQuorum(reason);
         }
-        return engine != null && engine.lacksEntries() // It would not hear what became of it.
+        return engine != null && engine.lacksEntries() // This node would never learn the result.
                 ? new Outcome.Refused(-1, new AmqpException(ReplyCode.RESOURCE_ERROR, NO_ROOM_TO_FOLLOW))
                 : null;
     }
 
-    /** Whether all is as it is wanted: clients declare what they use each time that they connect, and that takes no majority. */
+    /**
+     * Whether a batch would change nothing. Clients redeclare their topology whenever they connect, and that must not
+     * need a majority.
+     */
     private boolean changesNothing(Batch batch) {
         if (batch.commands().stream().anyMatch(ClusterCatalogLog::mayRemove)) {
             return false;
@@ -291,7 +297,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** That there is nothing to remove here says nothing: the others may have added it since. */
+    /** A removal never counts as a no-op, because other nodes may have added the object since. */
     private static boolean mayRemove(Command command) {
         return command instanceof Command.Unbind
                 || command instanceof Command.OfReplicas
@@ -305,7 +311,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
                 || command instanceof Command.ClearGlobalParameter;
     }
 
-    /** Nothing that adds is taken here, neither from clients nor from the log. */
+    /** Whether this node accepts only removals, both from clients and from the log. */
     boolean isDiskFull() {
         boolean isFull = !recorder.hasRoom(wantedBytes);
         if (!isFull) {
@@ -314,7 +320,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return isFull;
     }
 
-    /** Whatever it does only takes away; a sequence does what it can up to a refusal. */
+    /** Whether a batch only removes things. For a sequence, the steps up to a refusal count. */
     private boolean takesAway(Batch batch, boolean isSequence) {
         try {
             return Objects.requireNonNull(machine, "attached").decide(batch).isShrinking();
@@ -323,7 +329,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Why nothing can be agreed on now; null when it can, or perhaps soon. */
+    /** Why nothing can be committed now; null if it can, or may be soon. */
     @Nullable String whyNot() {
         if (!alarm().isEmpty()) {
             return "catalog replication has stopped on this node: " + alarm();
@@ -340,12 +346,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return wasWithoutLeader;
     }
 
-    /** For longer than an election takes. */
+    /** Whether there has been no leader for longer than an election takes. */
     boolean isWithoutLeader() {
         return leader() == null && loop.nowMillis() - leaderSeenMillis > ELECTION_MILLIS;
     }
 
-    /** The others may have a leader whom this node alone does not reach. */
+    /** The others may have a leader that only this node cannot reach. */
     private String whyWithoutLeader() {
         if (engine == null) {
             return "this node is still starting";
@@ -361,7 +367,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return leader;
     }
 
-    /** Who leads may be another one than before: he gets what waits. */
+    /** The leader may have changed, so the waiting requests are sent to it. */
     void leaderChanged() {
         if (!requests.isEmpty()) {
             handSoon();
@@ -375,7 +381,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Everything of a turn together. */
+    /** Sends all requests of a turn together. */
     private void hand() {
         handing = false;
         Consumer<List<byte[]>> way = wayToLeader();
@@ -388,7 +394,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Null: there is none now. */
+    /** Returns the way to send requests to the leader; null if there is none now. */
     private @Nullable Consumer<List<byte[]>> wayToLeader() {
         NodeId leader = leader();
         if (leader == null) {
@@ -414,12 +420,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         each.accept(List.copyOf(group));
     }
 
-    // What a leader does.
+    // The leader's part.
 
     /**
-     * Takes what another node wants. Whoever does not lead forgets it: its origin asks again.
+     * Accepts another node's requests. A node that does not lead drops them, and their origin sends them again.
      *
-     * @throws IllegalArgumentException when it is not that node's, or nothing that this version could decide
+     * @throws IllegalArgumentException if a request is not from that node, or this version could not decide it
      */
     void accept(Incarnation origin, List<byte[]> wanted) {
         for (byte[] request : wanted) {
@@ -432,7 +438,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** What there is room for; whoever asked for the rest asks again. */
+    /** The requests for which the disk has space. The origins of the others send them again. */
     private List<byte[]> fitting(List<byte[]> group) {
         long size = group.stream().mapToLong(request -> request.length).sum();
         if (recorder.hasRoom(size)) {
@@ -462,7 +468,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** When rings have changed and nothing comes after that, an entry of its own has them compared. */
+    /** If rings have changed and no further entry follows, appends an entry just to compare them. */
     private void compareRings() {
         Engine leading = leading();
         CatalogReplica following = replica;
@@ -482,7 +488,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         loop.scheduleTick(this::tick, TICK_MILLIS);
         long now = loop.nowMillis();
         boolean isWithoutLeader = isWithoutLeader();
-        if (isWithoutLeader && !wasWithoutLeader) { // From then on, whoever asks is answered at once.
+        if (isWithoutLeader && !wasWithoutLeader) { // From now on, proposals are refused at once.
             requests.succeed(this::changesNothing);
             requests.refuse(new Outcome.NoQuorum(whyWithoutLeader()));
         }
@@ -496,7 +502,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         compareRings();
     }
 
-    // What comes of it.
+    // Results.
 
     @Override
     public void decided(Incarnation origin, long number, Outcome outcome) {
@@ -521,7 +527,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         });
     }
 
-    /** What it has changed nobody knows any more. */
+    /** The outcome of a request that a snapshot has covered, whose changes are no longer known. */
     private static Outcome outcome(Change.@Nullable Refusal refusal) {
         return refusal == null
                 ? new Outcome.Committed(List.of())

@@ -118,7 +118,7 @@ public final class ClusterNode {
         wiring.links.keepAlive(loop);
     }
 
-    /** The order in which the catalog changes: for the broker. */
+    /** The log that the broker uses for its catalog. */
     public CatalogLog log() {
         return log;
     }
@@ -143,9 +143,9 @@ public final class ClusterNode {
         return controller;
     }
 
-    // How it begins. On the catalog's loop, when the broker has its catalog back.
+    // Startup. These run on the catalog's loop, after the broker has recovered its catalog.
 
-    /** Has limits and alarms count over all nodes, as far as this broker is concerned. */
+    /** Makes this broker's limits and alarms count over all nodes. */
     public void share(Broker sharing) {
         status.share(sharing);
         introductions.recovered();
@@ -168,12 +168,12 @@ public final class ClusterNode {
         restore.begin(clearMark);
     }
 
-    /** Goes on as the member that the node was, or had begun to be: the others know it, and call. */
+    /** Resumes the node's membership, or its unfinished join. The other members know it and connect to it. */
     public void goOn(RaftStore store, RestoredRaftState state) {
         begin(machine -> Engine.restored(engineParts(machine, store), state));
     }
 
-    /** Makes this node the first of a new cluster, which has what its catalog has. */
+    /** Founds a cluster with this node as its first member, and with this node's catalog. */
     public void found(RaftStore store) throws IOException {
         UUID cluster = new UUID(wiring.random.nextLong(), wiring.random.nextLong());
         goOn(store, Founding.found(store, cluster, wiring.self, log.catalog().snapshot()));
@@ -181,9 +181,9 @@ public final class ClusterNode {
     }
 
     /**
-     * Asks a member to be let in, and follows the log from then on. What the catalog has gives way to what the cluster's has.
+     * Asks a member for admission, and then follows the log. The cluster's catalog replaces this node's.
      *
-     * @return completed when the node is let in; exceptionally when it is refused, or nobody answers: then it may be tried again
+     * @return completes when the node is admitted; fails if it is refused or gets no answer, and may then be retried
      */
     public CompletableFuture<Void> join(String host, int port, RaftStore store) {
         return introductions
@@ -193,17 +193,22 @@ public final class ClusterNode {
                         founder));
     }
 
-    /** Asks whether the node at an address belongs to a cluster; fails when it does not say. */
+    /** Asks whether the node at an address belongs to a cluster. It fails if that node does not answer. */
     public CompletableFuture<Boolean> hasCluster(String host, int port) {
         return introductions.hasCluster(host, port);
     }
 
-    /** Asks who the others are, for a node that goes on with joining and whose catalog cannot tell yet. */
+    /**
+     * Asks for the list of members, for a node that resumes an unfinished join and has no members in its catalog yet.
+     */
     public CompletableFuture<?> meet(String host, int port) {
         return introductions.requestAdmission(host, port, wiring.self);
     }
 
-    /** Exchanges addresses with the node at this one, which needs no quorum: see {@link AddressBook}. Any thread. */
+    /**
+     * Exchanges addresses with the node at this address, which needs no quorum: see {@link AddressBook}. Any thread may
+     * call it.
+     */
     public void exchangeAddresses(String host, int port) {
         addresses.exchange(host, port);
     }
@@ -278,27 +283,27 @@ public final class ClusterNode {
         });
     }
 
-    /** Takes part no more, as the process ends. On the catalog's loop. */
+    /** Stops taking part in the cluster, because the process ends. Call it on the catalog's loop. */
     public void stop() {
         controller.stop();
         log.stop();
         peers.close();
     }
 
-    /** The cluster that this node belongs to, also before the catalog tells; null: none. Any thread. */
+    /** The id of this node's cluster, even before the catalog has it; null if there is none. Any thread may call it. */
     public @Nullable UUID cluster() {
         Change.ClusterFounded founded = log.catalog().cluster().founded();
         return founded == null ? introductions.cluster() : founded.id();
     }
 
-    /** Where a member is, also before the catalog tells; null: nobody knows. Any thread. */
+    /** A member's address, even before the catalog has it; null if it is unknown. Any thread may call it. */
     public @Nullable Member member(NodeId node) {
         ClusterRecord cluster = log.catalog().cluster();
         Member member = addresses.member(node);
         return member == null && cluster.member(self) == null ? introductions.member(node) : member;
     }
 
-    /** Completed when the cluster has forgotten this node, which did not ask for it: it must not go on. */
+    /** Completes if the cluster removes this node without its request. The node must then stop. */
     public CompletableFuture<?> forgotten() {
         return forgotten.copy();
     }
@@ -308,7 +313,7 @@ public final class ClusterNode {
         return status.view().isInMinority();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     public Fitness fitness() {
         return status.view().fitness();
     }

@@ -43,20 +43,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * MicroRaft behind its {@linkplain EngineGuard guard}, on the catalog's loop: that is its executor, its timer and its clock. It counts in
- * whole seconds; a second of its own takes a quarter of one.
+ * Runs MicroRaft behind its {@linkplain EngineGuard guard} on the catalog's loop, which is its executor, its timer and
+ * its clock. MicroRaft counts in whole seconds, so its clock runs four times as fast as real time.
  */
 final class Engine implements RaftNodeExecutor, Transport {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final int SPEED = 4;
 
-    /** So many entries may wait for a majority. The engine takes some more: each new leader appends one of its own. */
+    /**
+     * The most entries that may wait for a majority. The engine accepts a few more, because each new leader appends one
+     * of its own.
+     */
     private static final int MAX_PENDING = 1_000;
 
-    /** An ordinary entry has less. So many times as many bytes as there are entries between two snapshots are reason for one, too. */
+    /**
+     * An upper bound for an ordinary entry. A snapshot is also taken when the entries exceed this size times the number
+     * of entries between snapshots.
+     */
     private static final long ENTRY_BYTES = 6 << 10;
 
-    /** What is sent to a follower at once, unless a single entry is larger. */
+    /** The most that is sent to a follower at once, unless a single entry is larger. */
     private static final long MAX_APPEND_BYTES = 1 << 20;
 
     /** After a lost connection to the leader: the time for the others to notice it too, and for one election. */
@@ -65,11 +71,11 @@ final class Engine implements RaftNodeExecutor, Transport {
     private static final long NEXT_STAND_MILLIS = 250;
 
     static {
-        // It asserts what does not always hold, and a node on which an assertion fails stays behind.
+        // MicroRaft has assertions that do not always hold, and a node on which one fails stops catching up.
         Engine.class.getClassLoader().setPackageAssertionStatus("io.microraft", false);
     }
 
-    /** Whom the engine's messages are given to. What is lost, it sends again. */
+    /** Sends the engine's messages. The engine repeats those that are lost. */
     interface Outbox {
         void send(NodeId to, RaftMessage message);
     }
@@ -96,14 +102,15 @@ final class Engine implements RaftNodeExecutor, Transport {
     private boolean stopped;
 
     /**
-     * What it runs on.
+     * What the engine needs from its node.
      *
-     * @param machine what applies its log
-     * @param applied up to which entry that has come, also in earlier lives
-     * @param contradicted run when the leader has another entry than one that is applied here
-     * @param room whether the disk has room for entries of so many bytes
-     * @param changed run when there may be another leader
-     * @param commitsPerSnapshot entries after which it takes a snapshot, and lets go of what came before; earlier when they are large
+     * @param machine applies the log
+     * @param applied the applied index, including that from before a restart
+     * @param contradicted runs when the leader has a different entry than one that is applied here
+     * @param room whether the disk has space for entries of this many bytes
+     * @param changed runs when the leader may have changed
+     * @param commitsPerSnapshot the number of entries after which it takes a snapshot and discards them; fewer if they
+     *     are large
      */
     record Parts(
             Loop loop,
@@ -126,12 +133,12 @@ final class Engine implements RaftNodeExecutor, Transport {
         this.contradicted = parts.contradicted;
         this.random = parts.random;
         RaftConfig config = RaftConfig.newBuilder()
-                // A vote is flushed by everybody before it counts: on a busy machine, shorter ones elect nobody.
+                // Each vote is flushed before it counts, so on a busy machine a shorter timeout never elects a leader.
                 .setLeaderElectionTimeoutMillis(4_000)
                 .setLeaderHeartbeatPeriodSecs(1)
                 .setLeaderHeartbeatTimeoutSecs(5)
                 .setAppendEntriesRequestBatchSize(200)
-                // A request for a part that is lost in a change of terms would never be made again.
+                // A chunk request that is lost in a change of terms would never be repeated.
                 .setTransferSnapshotsFromFollowersEnabled(false)
                 .setMaxPendingLogEntryCount(MAX_PENDING + 100)
                 .setCommitCountToTakeSnapshot(parts.commitsPerSnapshot)
@@ -159,12 +166,12 @@ final class Engine implements RaftNodeExecutor, Transport {
         }
     }
 
-    /** One that goes on where its store has it. */
+    /** Creates an engine that continues from its stored state. */
     static Engine restored(Parts parts, RestoredRaftState state) {
         return new Engine(parts, builder -> builder.setRestoredState(state));
     }
 
-    /** That of a node which has never taken part; a leader will tell it what there is. */
+    /** Creates the engine of a new member, which gets its state from the leader. */
     static Engine joining(Parts parts, NodeId self, NodeId founder) {
         return new Engine(
                 parts,
@@ -172,23 +179,26 @@ final class Engine implements RaftNodeExecutor, Transport {
                         builder.setLocalEndpoint(new Voter(self)).setInitialGroupMembers(List.of(new Voter(founder))));
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It is seen whether it runs.
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller checks isRunning().
     void start() {
         node.start();
     }
 
-    /** Nothing happens any more; what was written counts for the next start. */
+    /** Stops the engine. What it has written stays valid for the next start. */
     void stop() {
         stopped = true;
         tasks.clear();
     }
 
-    /** Whether it takes part: it ends by itself when it learns that it is no member any more, or when its store fails. */
+    /**
+     * Whether the engine runs. It stops by itself when it learns that this node is no longer a member, or when its
+     * store fails.
+     */
     boolean isRunning() {
         return !stopped && !RaftNodeStatus.isTerminal(node.getStatus());
     }
 
-    // What it is told.
+    // Input to the engine.
 
     void receive(RaftMessage message) {
         execute(() -> {
@@ -223,7 +233,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         schedule(check, (FIRST_STAND_MILLIS + before * NEXT_STAND_MILLIS) * SPEED, TimeUnit.MILLISECONDS);
     }
 
-    /** A follower whose disk is full hears its leader, and has the entries when there is room. */
+    /** A follower whose disk is full still gets the leader's heartbeat, and gets the entries once it has space. */
     private AppendEntriesRequest withoutWhatHasNoRoom(AppendEntriesRequest request) {
         long bytes = request.getLogEntries().stream().mapToLong(Engine::size).sum();
         if (bytes == 0) {
@@ -233,13 +243,13 @@ final class Engine implements RaftNodeExecutor, Transport {
         return lacksEntries ? with(request, List.of()) : request;
     }
 
-    /** Whether there was no room here for what the leader has: until there is, nothing that comes after it is applied. */
+    /** Whether the disk had no space for the leader's entries. Until it has, no later entry is applied. */
     boolean lacksEntries() {
         return lacksEntries && !isLeader();
     }
 
-    /** Appends an entry, if this node leads and not too many wait already. Whether it is committed will be seen. */
-    @SuppressWarnings("FutureReturnValueIgnored") // Whoever applies it knows.
+    /** Appends an entry if this node leads and not too many entries are pending. It is not certain to be committed. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The state machine reports the result.
     boolean append(byte[] entry) {
         if (!isLeader() || log().lastLogOrSnapshotIndex() - node.state().commitIndex() >= MAX_PENDING) {
             return false;
@@ -248,25 +258,25 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     /**
-     * Takes a snapshot when the applied entries that are kept in memory have become too large.
+     * Takes a snapshot if the applied entries in memory have become too large.
      *
-     * @param bytes what they have
+     * @param bytes their size
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // If there is none, the next entry asks again.
+    @SuppressWarnings("FutureReturnValueIgnored") // If no snapshot is taken, the next entry asks again.
     void limitLog(long bytes) {
         if (bytes > maxLogBytes) {
             node.takeSnapshot();
         }
     }
 
-    /** Asks for a change of members. One at a time: as long as another is under way, it is refused. */
-    @SuppressWarnings("FutureReturnValueIgnored") // What comes of it is seen at the members.
+    /** Requests a membership change. It is refused while another is in progress. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller watches the members for the result.
     void change(NodeId member, MembershipChangeMode mode) {
         node.changeMembership(
                 new Voter(member), mode, node.getCommittedMembers().getLogIndex());
     }
 
-    /** Has another voter lead; completed when it does. */
+    /** Transfers leadership to another voter, and completes when that leads. */
     CompletableFuture<?> transferTo(NodeId member) {
         if (transfer.isDone()) {
             transfer = node.transferLeadership(new Voter(member));
@@ -274,13 +284,13 @@ final class Engine implements RaftNodeExecutor, Transport {
         return transfer;
     }
 
-    // How it stands.
+    // The engine's state.
 
     private RaftLog log() {
         return node.state().log();
     }
 
-    /** Null: nobody is known to lead. */
+    /** The current leader; null if none is known. */
     @Nullable NodeId leader() {
         RaftEndpoint leader = isRunning() ? node.getTerm().getLeaderEndpoint() : null;
         return leader == null ? null : Voter.node(leader);
@@ -294,7 +304,10 @@ final class Engine implements RaftNodeExecutor, Transport {
         return isRunning() && node.state().leaderState() != null;
     }
 
-    /** Whether a change of members can be begun: the one before is committed, and the leader has committed something itself. */
+    /**
+     * Whether a membership change can begin: the previous one is committed, and the leader has committed an entry of
+     * its own term.
+     */
     boolean isSettled() {
         return node.getStatus() == RaftNodeStatus.ACTIVE && transfer.isDone();
     }
@@ -303,7 +316,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         return nodes(node.getEffectiveMembers().getMembers());
     }
 
-    /** Without a change that is under way. */
+    /** The voters, without a membership change that is still in progress. */
     Collection<NodeId> committedVoters() {
         return nodes(node.getCommittedMembers().getVotingMembers());
     }
@@ -328,7 +341,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         return node.state().commitIndex();
     }
 
-    /** Up to where a member has the log, as far as this leader knows; -1: it does not lead. */
+    /** The last index that this leader knows a member to have; -1 if this node does not lead. */
     long matchIndex(NodeId member) {
         LeaderState leader = node.state().leaderState();
         Voter voter = new Voter(member);
@@ -337,7 +350,7 @@ final class Engine implements RaftNodeExecutor, Transport {
                 : leader.getFollowerStateOrNull(voter).matchIndex();
     }
 
-    // What it asks for.
+    // The executor and transport that the engine calls.
 
     @Override
     public void execute(Runnable task) {
@@ -351,12 +364,12 @@ final class Engine implements RaftNodeExecutor, Transport {
         }
     }
 
-    /** Not every task of the engine's catches what it throws. */
+    /** Some of the engine's tasks do not catch their exceptions. */
     private void run(Runnable task) {
         try {
             task.run();
         } catch (RaftNodeFatalException e) {
-            node.failNode(e); // The engine has done so itself, unless the guard made the call that failed.
+            node.failNode(e); // The engine has already failed the node, unless the guard made the call that threw.
         } catch (RuntimeException | AssertionError e) {
             LOG.warn("A Raft task failed; the node keeps running", e);
         }
@@ -378,7 +391,7 @@ final class Engine implements RaftNodeExecutor, Transport {
                 execute(task);
             }
         };
-        // Followers that look at the same moment would all stand at once.
+        // Followers that check at the same moment would all become candidates at once.
         if (isHeartbeat && isLeader()) {
             loop.scheduleTick(unlessStopped, millis);
         } else {
@@ -386,7 +399,10 @@ final class Engine implements RaftNodeExecutor, Transport {
         }
     }
 
-    /** Two candidates take each other's votes for as long as they stand at the same time, and the engine hardly spreads that. */
+    /**
+     * Adds jitter. Two candidates split the vote for as long as they stand at the same time, and the engine hardly
+     * randomizes that.
+     */
     private long spread(Runnable task, long millis) {
         return task instanceof LeaderElectionTimeoutTask || task instanceof PreVoteTimeoutTask
                 ? millis / 2 + random.nextInt((int) millis)
@@ -403,7 +419,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         }
     }
 
-    /** As many entries as go at once; the follower's answer tells how many came, and the others follow. */
+    /** Cuts a request to the size limit. The follower's answer says how many entries arrived, and the rest follow. */
     private static AppendEntriesRequest shortened(AppendEntriesRequest request) {
         List<LogEntry> entries = request.getLogEntries();
         long bytes = 0;

@@ -29,22 +29,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands between a node's engine and the network, for what the engine gets wrong by itself.
+ * Filters the messages between a node's engine and the network, to work around these faults of the engine:
  *
  * <ul>
- *   <li>A follower acknowledges its commit index when a request starts below it, even beyond the request's last entry. A leader whose log was
- *       restored from an earlier copy would count entries that differ. So a response acknowledges no more than its request covered.
- *   <li>A former leader still serves a request for a snapshot chunk from an earlier term, and the requester would combine that chunk with
- *       those of the current leader. Such requests are dropped.
- *   <li>A snapshot can move the start of the log backwards: see {@link EngineLogHead}.
- *   <li>With an even number of voters it commits what half of them have. That may be lost when members change, for a later
- *       leader needs the majority of other members. So a follower's response shows no more than what a majority has.
- *   <li>A node that is behind in terms and ahead in its log is refused before it votes, and does not take the later term
- *       over; nobody ever leads. It is moved to that term.
- *   <li>A node that is no voter counts its own vote when it asks for others. It does not ask.
- *   <li>A node that has just voted knows no leader yet, and stands itself if its heartbeat falls into that moment: the one that was elected
- *       loses the lead again. It gives him the time of an election.
- *   <li>A follower that has lost entries which it had is sent them never again. It is: its directory may have been set back to an earlier copy.
+ * <li>A follower acknowledges its commit index when a request starts below it, even beyond the request's last entry. A
+ *     leader whose log was restored from an earlier copy would count entries that differ. So a response acknowledges no
+ *     more than its request covered.
+ * <li>A former leader still serves a request for a snapshot chunk from an earlier term, and the requester would combine
+ *     that chunk with those of the current leader. Such requests are dropped.
+ * <li>A snapshot can move the start of the log backwards: see {@link EngineLogHead}.
+ * <li>With an even number of voters, the engine commits what half of them have. A membership change could lose that,
+ *     because a later leader needs a majority of other members. So a follower's response is lowered to what a majority
+ *     has.
+ * <li>A node with a lower term but a longer log is refused in the pre-vote, and does not adopt the higher term, so no
+ *     leader is ever elected. The guard moves it to that term.
+ * <li>A node that is not a voter counts its own vote. The guard drops its requests for votes.
+ * <li>A node that has just voted knows no leader yet, and becomes a candidate if its heartbeat check falls into that
+ *     moment, which deposes the new leader. The guard makes it wait for the time of an election.
+ * <li>The leader never resends entries that a follower has lost, as after a restore from a backup. The guard makes it
+ *     resend them.
  * </ul>
  */
 class EngineGuard {
@@ -70,7 +73,7 @@ class EngineGuard {
         return engine.state().log();
     }
 
-    /** What to hand to the engine, if anything. It has to be dealt with before the next is asked for. */
+    /** Returns the message to pass to the engine, or null. The engine must process it before the next call. */
     @Nullable RaftMessage incoming(RaftMessage message) {
         coveredIndex = message instanceof AppendEntriesRequest request ? coveredBy(request) : Long.MAX_VALUE;
         if (message instanceof InstallSnapshotResponse chunkRequest && isStale(chunkRequest)) {
@@ -90,7 +93,7 @@ class EngineGuard {
         return message;
     }
 
-    /** What to send of what the engine sends, if anything. */
+    /** Returns the message to send in place of the engine's, or null. */
     @Nullable RaftMessage outgoing(RaftMessage message) {
         if (message instanceof VoteResponse response && response.isGranted()) {
             votedMillis = nowMillis();
@@ -120,7 +123,7 @@ class EngineGuard {
         return engine.getClock().millis();
     }
 
-    /** Also when the clock was set back: then it has to vote again before that counts. */
+    /** This is also true if the clock was set back, in which case the node must vote again before it counts. */
     boolean hasJustVoted() {
         long passed = nowMillis() - votedMillis;
         return passed >= 0 && passed < engine.getConfig().getLeaderElectionTimeoutMillis();
@@ -134,7 +137,7 @@ class EngineGuard {
         return chunkRequest.getTerm() < term();
     }
 
-    /** A refusal for any other reason comes with the term that was asked for, which is one more than this node's. */
+    /** A refusal for any other reason carries the requested term, which is one more than this node's. */
     void learnTerm(PreVoteResponse response) {
         if (response.getTerm() > term() + 1
                 && !response.isGranted()
@@ -157,7 +160,10 @@ class EngineGuard {
         }
     }
 
-    /** Whether a leader has another entry than one that this node has applied. A majority had agreed on it, and has lost it since. */
+    /**
+     * Whether a leader has a different entry than one that this node has applied. A majority had committed it, and has
+     * lost it since.
+     */
     boolean contradicts(AppendEntriesRequest request, long applied) {
         if (request.getTerm() < term()) {
             return false;
@@ -204,7 +210,7 @@ class EngineGuard {
         return voters > 2 && voters % 2 == 0;
     }
 
-    /** As if the sender had no more than a majority has. What it is denied it will tell again. */
+    /** Lowers a response to the index that a majority has. The follower reports the rest again later. */
     private AppendEntriesSuccessResponse withMajorityIndex(AppendEntriesSuccessResponse response) {
         if (response.getTerm() > ackedTerm) {
             ackedTerm = response.getTerm();
@@ -221,7 +227,8 @@ class EngineGuard {
         long majority = indices[others.size() - (others.size() + 1) / 2];
         LeaderState leader = engine.state().leaderState();
         if (leader != null && majority > leader.flushedLogIndex()) {
-            new FlushTask(engine).run(); // This node is part of the majority: what it has counts when it is flushed.
+            new FlushTask(engine)
+                    .run(); // This node is part of the majority, and its entries count only once they are flushed.
         }
         return withLastIndex(response, Math.min(response.getLastLogIndex(), majority));
     }

@@ -8,12 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the log: requests, decided in their order, and what nodes compare their rings by.
+ * An entry of the cluster's log: requests, which are decided in order, and the digests by which nodes compare their
+ * rings.
  *
- * @param known what the leader's rings were when it had applied an earlier entry; null: nothing new
- * @param takesDigest whether everybody notes what his rings are when he has applied this one
- * @param requests as {@link Request#encode} makes them
- * @param elected in a leader's first entry, which has nothing else, the number that identifies it; otherwise null
+ * @param known the digest of the leader's rings at an earlier entry; null if there is no new one
+ * @param takesDigest whether every node takes a digest of its rings after it has applied this entry
+ * @param requests as {@link Request#encode} encodes them
+ * @param elected in a leader's first entry, which has nothing else, the number that identifies the leader; otherwise
+ *     null
  */
 record Entry(
         @Nullable RingDigest known,
@@ -21,15 +23,15 @@ record Entry(
         List<byte[]> requests,
         @Nullable Long elected) {
     /**
-     * What all rings were at an entry.
+     * The digest of all rings at a log entry.
      *
-     * @param index of that entry
+     * @param index the index of that entry
      */
     record RingDigest(long index, long digest) {}
 
     private static final int FORMAT = 1;
 
-    /** Only once the cluster replicates queues: older nodes cannot read it. */
+    /** This format is used only once the cluster replicates queues, because older nodes cannot read it. */
     private static final int ELECTION = 2;
 
     Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> requests) {
@@ -50,10 +52,10 @@ record Entry(
     }
 
     /**
-     * The entry with these bytes.
+     * Decodes an entry.
      *
-     * @throws IllegalArgumentException when it is of a format that this version does not know
-     * @throws IndexOutOfBoundsException when it is none
+     * @throws IllegalArgumentException if this version does not know its format
+     * @throws IndexOutOfBoundsException if it is truncated
      */
     static Entry decode(byte[] bytes) {
         return EngineCodec.whole(Unpooled.wrappedBuffer(bytes), Entry::read);

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * How a log begins: with what the catalog of the first node has, as a snapshot at its first index. Whoever joins gets that like any other,
- * and a node that was stopped in the middle of founding finds it there and goes on.
+ * Creates the log of a new cluster, with the first node's catalog as a snapshot at the first index. A joining node gets
+ * it like any other snapshot, and a node that was stopped while it founded the cluster continues from it.
  */
 final class Founding {
     private static final long INDEX = 1;
@@ -31,7 +31,7 @@ final class Founding {
 
     private Founding() {}
 
-    /** Writes what the first member would have if it had always been one, and answers with that. */
+    /** Writes the Raft state of a cluster with only this member, and returns it. */
     static RestoredRaftState found(RaftStore store, UUID cluster, Member first, List<Change> catalog)
             throws IOException {
         RaftEndpoint self = new Voter(first.id());
@@ -55,7 +55,8 @@ final class Founding {
             store.persistSnapshotChunk(part);
         }
         store.flush();
-        store.persistAndFlushInitialGroupMembers(members); // Without it, the next start founds the cluster again.
+        store.persistAndFlushInitialGroupMembers(
+                members); // Without this record, the next start founds the cluster again.
         return new RestoredRaftState(
                 endpoint,
                 members,

@@ -51,7 +51,7 @@ final class Introductions {
         return introduced.keySet();
     }
 
-    /** The cluster that has let this node in; null: none yet. */
+    /** The cluster that has admitted this node; null if none has yet. */
     @Nullable UUID cluster() {
         return cluster;
     }
@@ -60,7 +60,7 @@ final class Introductions {
         return introduced.get(node);
     }
 
-    /** The catalog is back: until now, a member would have looked like a new node. */
+    /** The catalog has been recovered. Until now, a member would have looked like a new node. */
     void recovered() {
         recovered = true;
     }

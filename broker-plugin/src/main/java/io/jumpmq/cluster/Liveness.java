@@ -41,7 +41,7 @@ final class Liveness {
         queues = attached;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     void setDiskStalled(boolean isStalled) {
         isDiskStalled = isStalled;
     }

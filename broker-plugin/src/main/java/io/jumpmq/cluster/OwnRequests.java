@@ -15,21 +15,27 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What this node has asked for and has not been answered: handed to whoever leads, and again under the same number when it may have been lost. */
+/**
+ * This node's unanswered requests. Each is sent to the leader, and sent again under the same number if it may have been
+ * lost.
+ */
 final class OwnRequests {
-    /** So much of them is kept; who asks for more is refused. */
+    /** The limit for all waiting requests. Further ones are refused. */
     private static final long MAX_BYTES = 64 << 20;
 
-    /** What has been handed over so long ago without an effect may be lost. */
+    /** A request that was sent this long ago without a result may have been lost. */
     private static final long REPEAT_MILLIS = 2_000;
 
-    /** Each node takes its time to decide what is large: so many bytes, some 500 queues of an import, are given a second more. */
+    /**
+     * A large request takes long to decide on each node. It gets one more second for this many bytes, which are about
+     * 500 queues of an import.
+     */
     private static final int BYTES_PER_SECOND = 50_000;
 
     private static final class Waiting {
         final byte[] bytes;
 
-        /** How many outcomes there will be, unless one is a failure: for its number, and for those that follow. */
+        /** The number of outcomes to expect unless one fails. The steps have consecutive request numbers. */
         final int steps;
 
         final List<Outcome> outcomes = new ArrayList<>();
@@ -37,7 +43,7 @@ final class OwnRequests {
         final long askedMillis;
         long handedMillis;
 
-        /** Whether anybody may have it. */
+        /** Whether it was sent to any leader. */
         boolean isHanded;
 
         Waiting(byte[] bytes, int steps, Consumer<List<Outcome>> answer, long askedMillis) {
@@ -47,7 +53,7 @@ final class OwnRequests {
             this.askedMillis = askedMillis;
         }
 
-        /** How long it may take more than others. */
+        /** The extra time that its size allows. */
         long extraMillis() {
             return bytes.length * 1_000L / BYTES_PER_SECOND;
         }
@@ -56,7 +62,7 @@ final class OwnRequests {
     private final Incarnation self;
     private final TreeMap<Long, Waiting> waiting = new TreeMap<>();
 
-    /** Up to here the leader of this term has been given all. */
+    /** The leader of this term has been sent all requests up to this number. */
     private long handedNumber;
 
     private int handedTerm;
@@ -76,11 +82,11 @@ final class OwnRequests {
     }
 
     /**
-     * One more.
+     * Adds a request.
      *
      * @param isSequence see {@link Request}
-     * @param answer told what became of its steps, up to the first that failed
-     * @return what it comes to if no log takes it; else null
+     * @param answer receives the outcomes of its steps, up to the first that failed
+     * @return the outcome if the request cannot enter the log; otherwise null
      */
     @Nullable Outcome add(CatalogLog.Batch batch, boolean isSequence, Consumer<List<Outcome>> answer, long nowMillis) {
         long number = lastNumber + 1;
@@ -89,7 +95,7 @@ final class OwnRequests {
         try {
             encoded = new Request(self, number, floor, batch, isSequence).encode();
         } catch (AmqpException e) {
-            return new Outcome.Refused(0, e); // A text that no node could read.
+            return new Outcome.Refused(0, e); // It contains text that is not valid Unicode.
         }
         if (encoded.length > ClusterCatalogLog.MAX_REQUEST_BYTES) {
             return new Outcome.TooLarge(encoded.length, ClusterCatalogLog.MAX_REQUEST_BYTES);
@@ -101,7 +107,7 @@ final class OwnRequests {
         return null;
     }
 
-    /** Hands over what the leader of this term has not been given. */
+    /** Sends the requests that the leader of this term has not been sent. */
     void hand(int term, long nowMillis, Consumer<List<byte[]>> leader) {
         long from = term == handedTerm ? handedNumber : 0;
         handedTerm = term;
@@ -109,7 +115,7 @@ final class OwnRequests {
         hand(waiting.tailMap(from, false).values(), nowMillis, leader);
     }
 
-    /** Hands over again what may have been lost. */
+    /** Sends the requests again that may have been lost. */
     void repeat(long nowMillis, Consumer<List<byte[]>> leader) {
         List<Waiting> late = waiting.values().stream()
                 .filter(one -> one.isHanded && nowMillis - one.handedMillis >= REPEAT_MILLIS + one.extraMillis())
@@ -129,12 +135,12 @@ final class OwnRequests {
         }
     }
 
-    /** Takes down what a step has come to; whoever asked is told when it was the last one. */
+    /** Records the outcome of a step, and answers the caller after the last one. */
     void answer(long number, Outcome outcome) {
         Long first = waiting.floorKey(number);
         Waiting one = first == null ? null : waiting.get(first);
         if (one == null || number != first + one.outcomes.size()) {
-            return; // It is known, and decided again.
+            return; // The outcome is already recorded, and the step was decided a second time.
         }
         one.outcomes.add(outcome);
         if (one.outcomes.size() == one.steps || !(outcome instanceof Outcome.Committed)) {
@@ -144,14 +150,14 @@ final class OwnRequests {
         }
     }
 
-    /** Answers those whose outcome is known otherwise. */
+    /** Answers the requests whose outcomes the catalog has, as after a snapshot. */
     void answerKnown(LongFunction<@Nullable Outcome> outcomes) {
         for (long first : List.copyOf(waiting.keySet())) {
             answerKnown(first, outcomes);
         }
     }
 
-    /** One request, as many of its steps as are known. */
+    /** Answers as many steps of one request as have a known outcome. */
     private void answerKnown(long first, LongFunction<@Nullable Outcome> outcomes) {
         for (Waiting one = waiting.get(first); one != null; one = waiting.get(first)) {
             long next = first + one.outcomes.size();
@@ -163,7 +169,10 @@ final class OwnRequests {
         }
     }
 
-    /** Answers those of all that nobody has for which there is nothing to do. Others may be done later, when something else is there. */
+    /**
+     * Answers the unsent requests that would change nothing. A request that was sent may still be executed later, on a
+     * different state.
+     */
     void succeed(Predicate<CatalogLog.Batch> isDone) {
         for (long first : withNobody()) {
             List<Request> steps = Request.decode(Objects.requireNonNull(waiting.get(first)).bytes)
@@ -176,7 +185,7 @@ final class OwnRequests {
         }
     }
 
-    /** Answers all that nobody has: nothing will come of it. */
+    /** Refuses all unsent requests, which are certain to have no effect. */
     void refuse(Outcome outcome) {
         for (long first : withNobody()) {
             answerKnown(first, next -> outcome);
@@ -190,7 +199,7 @@ final class OwnRequests {
                 .toList();
     }
 
-    /** Answers all that was asked before a time, or longer ago if it is large: nobody knows what will come of any of its steps. */
+    /** Answers all requests from before a time as unknown. A large request gets its extra time. */
     void giveUp(long beforeMillis, Outcome outcome) {
         for (long first : List.copyOf(waiting.keySet())) {
             Waiting one = Objects.requireNonNull(waiting.get(first));

@@ -56,12 +56,12 @@ final class PeerStatus implements AppliedWaits.Members {
         broker = local;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     View view() {
         return view;
     }
 
-    /** Of this node. Any thread. */
+    /** This node's applied index. Any thread may call it. */
     long appliedIndex() {
         return appliedIndex;
     }
@@ -148,7 +148,7 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     /**
-     * Has all restored nodes stop waiting for a member.
+     * Tells all restored nodes to stop waiting for a member.
      *
      * @return whether there is such a node
      */

@@ -21,12 +21,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes to the other members on which they agree: each node opens one to each other that it knows of, and speaks to
- * those that it does not know yet on theirs. What is sent while there is none is lost, and so is what a slow one has no room for: everything
- * here is said again. On the catalog's loop.
+ * The consensus lanes to the other members. Each node opens one to every member that it knows, and answers members that
+ * it does not know yet on their lanes. A message is lost if there is no lane or the lane is full, which is safe because
+ * all messages here are repeated. It runs on the catalog's loop.
  */
 final class Peers {
-    /** Of the largest entry with what goes with it. */
+    /** The limit for a message: the largest entry with its headers. */
     private static final int MAX_BYTES = 64 << 20;
 
     private static final int ENGINE = 1;
@@ -37,19 +37,19 @@ final class Peers {
     private static final int HEARTBEAT = 6;
     private static final int ABANDON = 7;
 
-    /** What others say. */
+    /** Receives the messages of other nodes. */
     interface Listener {
         void engine(RaftMessage message);
 
-        /** Requests of another node, for whoever leads. */
+        /** Another node's requests for the leader. */
         void requests(Incarnation origin, List<byte[]> requests);
 
         void status(Incarnation node, Status status);
 
-        /** A node wants to be told when this one has applied the log up to there. */
+        /** A node asks for a report once this one has applied the log up to an index. */
         void awaits(NodeId node, long index);
 
-        /** As of this entry of the log, this node is no member of the cluster: or not yet. */
+        /** As of this log index, this node is not a member of the cluster, either any longer or yet. */
         void forgotten(long index);
 
         void heartbeat(Incarnation node, Heartbeat heartbeat);
@@ -65,11 +65,11 @@ final class Peers {
     }
 
     /**
-     * How a node stands.
+     * A node's status report.
      *
-     * @param appliedIndex of the log
-     * @param alarm why it does not follow the log any more; empty: it does
-     * @param load what it has that counts everywhere
+     * @param appliedIndex its applied log index
+     * @param alarm why it no longer follows the log; empty while it does
+     * @param load its connections and alarms, which count cluster-wide
      * @param log null if it does not take part in Raft
      */
     record Status(
@@ -109,7 +109,7 @@ final class Peers {
         links.serve(Links.Service.CONSENSUS, new LaneAcceptor(List.of(loop), (peer, on) -> new Incoming(peer.node())));
     }
 
-    /** From now on, these are the others. */
+    /** Sets the other members, and keeps a lane to each. */
     void follow(Collection<NodeId> others) {
         for (NodeId gone : List.copyOf(peers.keySet())) {
             if (!others.contains(gone)) {
@@ -122,7 +122,7 @@ final class Peers {
         others.forEach(this::follow);
     }
 
-    /** From now on, this is one of the others. */
+    /** Adds another member. */
     void follow(NodeId other) {
         peers.computeIfAbsent(other, Outgoing::new);
     }
@@ -206,7 +206,7 @@ final class Peers {
         }
     }
 
-    /** One end of a lane, whoever has opened it. */
+    /** This node's end of a lane, whichever node has opened it. */
     private class End implements LaneHandler {
         private final Fragments fragments = new Fragments(MAX_BYTES);
 
@@ -237,7 +237,7 @@ final class Peers {
         }
     }
 
-    /** Opened here, and again whenever it is lost. */
+    /** A lane that this node opens, and reopens whenever it is lost. */
     private final class Outgoing extends End {
         private final NodeId peer;
         private boolean closed;
@@ -272,7 +272,7 @@ final class Peers {
         }
     }
 
-    /** Opened by somebody of whom this node may not know where he is. */
+    /** A lane that another node has opened. This node may not know that node's address. */
     private final class Incoming extends End {
         private final NodeId peer;
 

@@ -14,18 +14,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch that a node wants decided. It may come several times, by several leaders; its id tells that it is the same.
+ * A batch that a node has proposed. It may enter the log several times, through several leaders, and its origin and
+ * number identify the duplicates.
  *
- * @param number of the origin's requests, from 1 on
- * @param floor all requests of the origin below it are answered, and never come again
- * @param isSequence whether its commands are decided one after the other, each by itself, up to the first that is refused; they have the
- *     numbers from {@code number} on then. Nodes of the catalog's version {@link #SEQUENCES} can
+ * @param number its number among the origin's requests, from 1
+ * @param floor all requests of the origin below it are answered, and are never repeated
+ * @param isSequence whether its commands are decided separately and in order, up to the first that is refused. They
+ *     then have consecutive numbers from {@code number}. This needs catalog version {@link #SEQUENCES}
  */
 record Request(Incarnation origin, long number, long floor, CatalogLog.Batch batch, boolean isSequence) {
-    /** From this version of the catalog on there are sequences. */
+    /** The first catalog version that has sequences. */
     static final int SEQUENCES = 2;
 
-    /** What is decided by itself, in order, under a number of its own. */
+    /** The parts that are decided separately, in order, each with its own number. */
     List<Request> steps() {
         if (!isSequence) {
             return List.of(this);
@@ -48,16 +49,16 @@ record Request(Incarnation origin, long number, long floor, CatalogLog.Batch bat
         Wire.writeString(out, batch.user());
         Wire.writeList(out, batch.commands(), (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
         if (isSequence) {
-            out.writeBoolean(true); // Where older versions expect the end, and refuse it.
+            out.writeBoolean(true); // Older versions expect the end here, and so refuse the request.
         }
         return ByteBufUtil.getBytes(out);
     }
 
     /**
-     * The request with these bytes.
+     * Decodes a request.
      *
-     * @throws IllegalArgumentException when this version does not know it
-     * @throws IndexOutOfBoundsException when it is none
+     * @throws IllegalArgumentException if this version does not know it
+     * @throws IndexOutOfBoundsException if it is truncated
      */
     static Request decode(byte[] bytes) {
         return EngineCodec.whole(Unpooled.wrappedBuffer(bytes), Request::read);

@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 final class RestoreGuard {
     private record Report(Incarnation node, LogState log) {}
 
-    /** The first of each incarnation, this node's included. Later ones would chase the terms of new elections. */
+    /**
+     * The first report of each incarnation, including this node's. Later reports would follow the terms of new
+     * elections.
+     */
     private final Map<NodeId, Report> reports = new LinkedHashMap<>();
 
     private final Set<NodeId> abandoned = new HashSet<>();

@@ -3,7 +3,7 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.node.NodeId;
 import io.microraft.RaftEndpoint;
 
-/** A node as the engine knows it: whoever has this identity has its votes, wherever he runs. */
+/** A node's identity in the engine. Its vote belongs to this identity, whatever its address is. */
 record Voter(NodeId id) implements RaftEndpoint {
     @Override
     public Object getId() {

@@ -15,7 +15,9 @@ public final class Claimants {
 
     private Claimants() {}
 
-    /** A member's lanes do not count: they open some time after its start, and outlast a power loss. */
+    /**
+     * A member's lanes are ignored, because they open some time after its start, and seem open after it has lost power.
+     */
     public static Set<NodeId> of(Catalog catalog, Set<NodeId> visitors) {
         Set<NodeId> nodes = new HashSet<>(visitors);
         nodes.addAll(catalog.startedMembers());

@@ -69,7 +69,7 @@ final class FailoverConsumer {
         return isAccepted;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     boolean isServed() {
         Binding bound = binding;
         return bound != null && bound.leader.port.serves(bound.number);
@@ -81,7 +81,7 @@ final class FailoverConsumer {
         return bound != null && bound.leader == leader ? bound.number : 0;
     }
 
-    // From the session.
+    // Calls from the session.
 
     void credit(int count, boolean drain) {
         credit += count;
@@ -129,7 +129,7 @@ final class FailoverConsumer {
         return bound != null && bound.isStarted && bound.leader.servesConsumers() ? bound : null;
     }
 
-    // To a leader.
+    // Calls to a leader.
 
     /** Subscribes if this leader does not know the consumer, and passes on the credit that waited. */
     void start(Attachment leader) {
@@ -176,7 +176,7 @@ final class FailoverConsumer {
                 terms.tag(), terms.noAck(), terms.exclusive(), prefetch, withCredit, terms.priority(), member);
     }
 
-    // The end.
+    // Cancellation.
 
     /** Tells the session that no leader serves the consumer. */
     void fail(boolean isDeleted) {

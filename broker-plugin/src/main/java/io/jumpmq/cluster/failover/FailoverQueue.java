@@ -58,7 +58,7 @@ public final class FailoverQueue implements QueuePort {
 
     // The leader.
 
-    /** Any thread. */
+    /** Any thread may call it. */
     public LeaderLocation route() {
         return route;
     }
@@ -116,7 +116,7 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** The leader works, or may again: the next failure starts a new timeout. */
+    /** The leader works, or may work again, so the next failure starts a new timeout. */
     void noteUp() {
         downSinceMillis = NEVER;
     }

@@ -61,7 +61,7 @@ final class OriginConsumers {
         return byNumber.isEmpty() && departures.isEmpty();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     @Nullable FailoverConsumer get(long number) {
         return byNumber.get(number);
     }

@@ -91,7 +91,7 @@ final class OriginQueue {
         this.moveWait = new MoveWait(queue.record(), loop);
     }
 
-    // For the parts.
+    // The methods from here on serve the four parts.
 
     @Nullable Attachment attachment() {
         return attachment;
@@ -192,7 +192,8 @@ final class OriginQueue {
     void laneLost(NodeId node) {
         Attachment current = attachment;
         if (!route.isReplicated() && route.node().equals(node)) {
-            publishes.fail(PublishOutcome.UNKNOWN); // Also those behind a resumption are lost with the link.
+            publishes.fail(
+                    PublishOutcome.UNKNOWN); // Publishes that wait behind a resumption are lost with the link too.
 
             giveUp();
         } else if (current != null && current.route.node().equals(node)) {

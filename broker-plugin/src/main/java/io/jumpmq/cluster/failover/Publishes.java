@@ -109,7 +109,7 @@ final class Publishes {
         credit.add(leader != null && leader.takesWork() ? leader.port : null, kept.nextTag(), kept.size(), grant);
     }
 
-    /** The lowest position at which a leader may have one of them. */
+    /** The lowest position at which a leader may have one of these publishes. */
     long resendFrom() {
         long[] lowest = {Resumption.NO_RESENDS};
         kept.forEach((number, publish) -> {

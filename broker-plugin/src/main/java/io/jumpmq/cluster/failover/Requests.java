@@ -31,7 +31,7 @@ final class Requests {
 
     private final OriginQueue owner;
 
-    /** In the order of asking. */
+    /** The open requests in the order in which they were made. */
     private final Set<Request<?>> open = new LinkedHashSet<>(0);
 
     Requests(OriginQueue owner) {

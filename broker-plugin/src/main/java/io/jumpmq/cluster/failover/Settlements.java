@@ -35,7 +35,7 @@ final class Settlements {
         private final int bucket;
         private int attempt;
 
-        /** Whose prefetch it counts against. */
+        /** The consumer whose prefetch limit it counts against. */
         private @Nullable FailoverConsumer consumer;
 
         /** Null until the client settles it. */
@@ -63,7 +63,7 @@ final class Settlements {
 
     private final OriginQueue owner;
 
-    /** Not settled by the client, by the session's attempt. */
+    /** The deliveries that the client has not settled, by the session's attempt. */
     private final UnackedDeliveries<Held> unsettled = new UnackedDeliveries<>();
 
     /** Settled by the client, and waiting for a leader. */
@@ -120,7 +120,7 @@ final class Settlements {
         return leader != null && leader.servesConsumers() ? leader : null;
     }
 
-    // From the session.
+    // Calls from the session.
 
     void annotate(Delivery delivery, MessageHeader header) {
         Held held = unsettled.get(tagOf(delivery));
@@ -220,7 +220,7 @@ final class Settlements {
             owner.checkpointSoon();
         } else if (!isCheckpointDue) {
             isCheckpointDue = true;
-            owner.loop.send(owner.loop, Settlements::checkpoint, this); // After the rest of the commit.
+            owner.loop.send(owner.loop, Settlements::checkpoint, this); // This runs after the rest of the commit.
         }
     }
 
@@ -314,7 +314,7 @@ final class Settlements {
 
     void sendWaiting(Attachment leader) {
         if (!unsafe.isEmpty()) {
-            owner.checkpoint(); // For those that were sent while the position was refreshed.
+            owner.checkpoint(); // This covers the settlements that were sent while the position was refreshed.
         }
         Map<Settlement, List<Delivery>> byKind = new LinkedHashMap<>();
         for (Held held : unsent) {

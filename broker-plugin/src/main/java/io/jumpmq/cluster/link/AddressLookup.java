@@ -7,7 +7,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Asks the system for addresses, which may take seconds: on a thread of its own, that is there while it is needed. */
+/** Resolves host names. That may take seconds, so it uses a thread of its own, which ends when it is idle. */
 public final class AddressLookup {
     private static final int IDLE_SECONDS = 5;
 
@@ -22,7 +22,7 @@ public final class AddressLookup {
         thread.allowCoreThreadTimeOut(true);
     }
 
-    /** Hands over the address, on any thread; one that is not known is unresolved. */
+    /** Passes the address to {@code found}, on any thread. An unknown host gives an unresolved address. */
     public void find(String host, int port, Consumer<InetSocketAddress> found) {
         if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
             found.accept(new InetSocketAddress(host, port));

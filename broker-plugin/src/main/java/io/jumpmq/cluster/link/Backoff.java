@@ -2,11 +2,11 @@ package io.jumpmq.cluster.link;
 
 import java.util.random.RandomGenerator;
 
-/** When the next attempt may begin after some that failed: at once at first, then after pauses that double. Belongs to one loop. */
+/** The pause before the next attempt after failures: none at first, and then doubling. It belongs to one loop. */
 final class Backoff {
     private static final int MIN_PAUSE_MILLIS = 50;
 
-    /** What was open for so long has not failed. */
+    /** A connection that stayed open for this long counts as a success. */
     static final int SUCCESS_MILLIS = 2_000;
 
     private final RandomGenerator random;
@@ -23,7 +23,7 @@ final class Backoff {
         return Math.max(0, notBeforeMillis - nowMillis);
     }
 
-    /** Something was had. */
+    /** An attempt has succeeded. */
     void succeeded() {
         pauseMillis = 0;
     }
@@ -50,11 +50,11 @@ final class Backoff {
         return hasReturned;
     }
 
-    /** An attempt has failed. Those that fail together count once. */
+    /** An attempt has failed. Attempts that fail together count once. */
     void failed(long nowMillis) {
         if (nowMillis >= notBeforeMillis) {
             pauseMillis = Math.min(Links.MAX_PAUSE_MILLIS, Math.max(MIN_PAUSE_MILLIS, 2 * pauseMillis));
-            // Not all at the same time, when a node comes back that many have missed.
+            // The jitter keeps many nodes from reconnecting at the same moment when a peer returns.
             notBeforeMillis = nowMillis + pauseMillis / 2 + random.nextInt(pauseMillis / 2 + 1);
         }
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * the receiver's incarnation. A large one is sent in fragments.
  */
 public class BatchWriter {
-    /** What a batch begins with: its place and the receiver's incarnation. */
+    /** A batch's header: its sequence number and the receiver's incarnation. */
     static final int HEADER_BYTES = 2 * Long.BYTES;
 
     private static final int BATCH_BYTES = 64 << 10;
@@ -28,14 +28,17 @@ public class BatchWriter {
     private @Nullable ByteBuf batch;
     private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
 
-    /** Records that were begun and not ended. One stays so if there was no memory for it; what follows would be taken for its rest. */
+    /**
+     * The records that were begun and not ended. One stays unfinished after an OutOfMemoryError, and later bytes would
+     * be read as its rest.
+     */
     private int unfinished;
 
     private boolean isDue;
     private boolean isClosed;
     private long batches;
 
-    /** A batch is much like those before it, and to have it grow copies it. */
+    /** The initial size of the next batch. Batches are of similar size, and growing one copies it. */
     private int expectedBytes;
 
     /** A writer of batches without checksums. */
@@ -44,10 +47,10 @@ public class BatchWriter {
     }
 
     /**
-     * One whose records wait until there is a {@linkplain #open lane}.
+     * Creates a writer whose records wait until there is a {@linkplain #open lane}.
      *
      * @param hasChecksums whether each batch ends with a CRC-32C of its records
-     * @param last writes what gathers during a round, when that ends
+     * @param last runs at the end of a round, to write the records that were collected during it
      */
     public BatchWriter(Loop loop, boolean hasChecksums, Runnable last) {
         this.hasChecksums = hasChecksums;
@@ -101,7 +104,7 @@ public class BatchWriter {
         }
     }
 
-    /** Something is to be written when the round ends. */
+    /** Schedules a write for the end of the round. */
     public void wake() {
         if (!isDue) {
             isDue = true;
@@ -159,7 +162,7 @@ public class BatchWriter {
         }
     }
 
-    /** Drops what has not left. */
+    /** Drops the records that have not been sent. */
     public void close() {
         isClosed = true;
         lane = null;

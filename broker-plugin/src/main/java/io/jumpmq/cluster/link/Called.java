@@ -7,7 +7,7 @@ import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
 import java.util.UUID;
 
-/** The handshake of who was called, stage by stage. */
+/** The stages of the handshake on the accepting side. */
 final class Called {
     private Called() {}
 
@@ -34,7 +34,9 @@ final class Called {
         }
     }
 
-    /** On the way to another loop. The caller waits, or says goodbye if this node was stalled for too long. */
+    /**
+     * The socket is moving to another loop. The caller waits, or says goodbye if this node was stalled for too long.
+     */
     record Moving(Handshake handshake, Service service) implements Stage {
         @Override
         public int maxFrameBytes() {

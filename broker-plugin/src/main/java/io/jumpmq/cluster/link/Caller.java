@@ -7,14 +7,14 @@ import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** The handshake of who calls, stage by stage. */
+/** The stages of the handshake on the connecting side. */
 final class Caller {
     private Caller() {}
 
     /**
-     * Says the first word.
+     * Sends the opening frame.
      *
-     * @param called null: whoever is there
+     * @param called the expected node; null to accept any
      */
     static Stage begin(Handshake handshake, Service service, int loop, @Nullable NodeId called) {
         Opening opening = new Opening(Opening.VERSION, Opening.VERSION, service, loop, handshake.isTls());

@@ -19,29 +19,32 @@ import java.util.List;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** What all nodes of a cluster know and nobody else. It is never sent, logged or compared in a time that depends on it. */
+/** The secret that all nodes of a cluster share. It is never sent or logged, and is compared only in constant time. */
 public final class ClusterSecret {
     private static final String ALGORITHM = "HmacSHA256";
     private static final int NEW_BYTES = 32;
 
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-    /** What this node's own proofs are made with. */
+    /** The key for this node's own proofs. */
     private final SecretKeySpec key;
 
-    /** What other nodes' proofs may be made with: their copy of the file may have been saved with a byte order mark, or without. */
+    /**
+     * The keys that other nodes' proofs may use, since their copy of the file may have been saved with or without a
+     * byte order mark.
+     */
     private final List<SecretKeySpec> accepted;
 
-    /** What keys are derived from: the same for all copies of the file. */
+    /** The key from which other keys are derived. It is the same for all copies of the file. */
     private final SecretKeySpec plain;
 
     private final int length;
 
     /**
-     * A secret.
+     * Creates a secret.
      *
-     * @param verbatim the same as its file has it. Earlier releases took a byte order mark for a part of the secret, and accept only
-     *     proofs that are made so
+     * @param verbatim the text as its file has it. Earlier releases took a byte order mark for a part of the secret,
+     *     and accept only proofs that include it
      */
     private ClusterSecret(String secret, String verbatim) {
         if (secret.isEmpty()) {
@@ -58,18 +61,18 @@ public final class ClusterSecret {
     }
 
     /**
-     * A secret as people write it; white space around it does not count.
+     * Creates a secret from a text, without the white space around it.
      *
-     * @throws IllegalArgumentException when it is empty
+     * @throws IllegalArgumentException if it is empty
      */
     public static ClusterSecret of(String text) {
         return new ClusterSecret(text.strip(), text.strip());
     }
 
     /**
-     * Reads it from a file.
+     * Reads the secret from a file.
      *
-     * @throws FileSystemException naming the file and what is wrong with it
+     * @throws FileSystemException with the file's name and the problem
      */
     public static ClusterSecret read(Path file) throws FileSystemException {
         try (InputStream in = Files.newInputStream(file)) {
@@ -92,14 +95,15 @@ public final class ClusterSecret {
     }
 
     /**
-     * Makes a random one in a file that only its owner can read, unless the file is there. It appears as a whole, so that nodes which start
-     * together on one machine have the same.
+     * Writes a random secret to a file that only its owner can read, unless the file exists. The file appears
+     * atomically, so that nodes that start together on one machine get the same secret.
      */
     public static void make(Path file) throws IOException {
         byte[] random = new byte[NEW_BYTES];
         new SecureRandom().nextBytes(random);
         Path directory = Files.createDirectories(file.toAbsolutePath().getParent());
-        Path whole = Files.createTempFile(directory, ".secret", ""); // With mode 600, where there are modes.
+        Path whole = Files.createTempFile(
+                directory, ".secret", ""); // This file has mode 600 on file systems with POSIX permissions.
         try {
             Files.writeString(whole, HexFormat.of().formatHex(random) + "\n", StandardOpenOption.SYNC);
             Files.createLink(file, whole);
@@ -115,7 +119,7 @@ public final class ClusterSecret {
         }
     }
 
-    /** How many bytes there are to guess. */
+    /** The length of the secret in bytes. */
     public int length() {
         return length;
     }
@@ -125,7 +129,7 @@ public final class ClusterSecret {
         return proof(plain, ("JumpMQ key for " + purpose).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** What only somebody can make of a message who knows the secret: 32 bytes. */
+    /** The HMAC of a message, 32 bytes long. */
     byte[] proof(byte[] message) {
         return proof(key, message);
     }

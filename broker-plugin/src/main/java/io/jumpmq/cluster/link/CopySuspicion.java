@@ -3,8 +3,8 @@ package io.jumpmq.cluster.link;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds out that this process runs on a copy of a living node's data: others refuse it for longer than they take to notice that a process has
- * gone, and nobody lets it in. Any thread.
+ * Detects that this process runs on a copy of a live node's data directory. The sign is that other nodes refuse it for
+ * longer than they take to notice a dead process, and none admits it. Thread-safe.
  */
 final class CopySuspicion {
     static final int PROOF_MILLIS = 3 * Links.SILENCE_MILLIS;
@@ -14,7 +14,7 @@ final class CopySuspicion {
     private long firstMillis;
     private long lastMillis;
 
-    /** Somebody has refused this process because another one has its identity. */
+    /** A node has refused this process because another process has its identity. */
     synchronized void refused(long nowMillis) {
         if (!isOpenAt(nowMillis)) {
             isOpen = true;
@@ -26,7 +26,7 @@ final class CopySuspicion {
         }
     }
 
-    /** Somebody has let this process in. */
+    /** A node has admitted this process. */
     synchronized void admitted() {
         isOpen = false;
     }

@@ -5,11 +5,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a node is to the others, and how each proves that it belongs there.
+ * A node's identity, and the means by which it proves that it belongs to the cluster.
  *
- * @param self asked for each connection, since a node may join a cluster meanwhile
- * @param secret null: certificates alone prove it
- * @param random for nonces: nobody may be able to guess them
+ * @param self read for each connection, since a node may join a cluster meanwhile
+ * @param secret null if only certificates are used
+ * @param random a secure generator for nonces
  */
 record Credentials(Supplier<NodeIdentity> self, @Nullable ClusterSecret secret, boolean isTls, RandomGenerator random) {
     Credentials {

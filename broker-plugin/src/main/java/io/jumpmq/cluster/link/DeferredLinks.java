@@ -5,8 +5,9 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Links that call nobody before their node knows where its members are. Else these would count as unreachable while it starts, and
- * what has expired in its absence would be dead-lettered into the void.
+ * Links that open no connection until their node knows the addresses of its members. Otherwise the members would count
+ * as unreachable during startup, and messages that expired while the node was down would be dead-lettered to
+ * unreachable queues and dropped.
  */
 public record DeferredLinks(Links links, CompletionStage<?> begun) implements Links {
     @Override

@@ -3,25 +3,26 @@ package io.jumpmq.cluster.link;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a frame says. On the wire a frame is the length of what follows (4 bytes), its type (1 byte) and its content. Types of {@link #MIN_OPTIONAL} and more are for later versions: whoever does not know them ignores them.
+ * The type of a frame. On the wire, a frame is the length of the rest (4 bytes), its type (1 byte) and its content.
+ * Types from {@link #MIN_OPTIONAL} on are for later versions, and a node that does not know them ignores them.
  */
 enum FrameType {
     /** From the caller, and never encrypted: {@link Opening}. */
     OPENING(0),
-    /** The version that both speak; behind it TLS begins, if it is used. */
+    /** The agreed protocol version. TLS, if it is used, starts after this frame. */
     ACCEPTED(1),
-    /** From the caller: who it is, whom it calls, a nonce. */
+    /** From the caller: its identity, the node that it expects, and a nonce. */
     HELLO(2),
-    /** Who answers, a nonce. */
+    /** From the called node: its identity and a nonce. */
     CHALLENGE(3),
-    /** From the caller: that it knows the secret. */
+    /** From the caller: the proof that it knows the secret. */
     PROOF(4),
-    /** The same from who was called. */
+    /** From the called node: the proof that it knows the secret. */
     WELCOME(5),
     /** The end of the connection, before or after it is open: code and reason. */
     GOODBYE(6),
     HEARTBEAT(7),
-    // All that follow begin with the number of a lane: 4 bytes.
+    // This type and the following ones begin with a lane number of 4 bytes.
     OPEN_LANE(8),
     LANE_OPENED(9),
     MESSAGE(10),
@@ -29,7 +30,7 @@ enum FrameType {
     EXTENSION(11),
     /** Number of an extension that this end of the lane does not know. */
     UNKNOWN_EXTENSION(12),
-    /** Reason. */
+    /** Contains the reason. */
     CLOSE_LANE(13);
 
     static final int MIN_OPTIONAL = 128;

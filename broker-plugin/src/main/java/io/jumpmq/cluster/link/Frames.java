@@ -7,12 +7,12 @@ import java.util.function.Consumer;
 final class Frames {
     static final int LENGTH_BYTES = 4;
 
-    /** With room for all that is not a message. */
+    /** Enough for every frame that is not a message. */
     private static final int EXPECTED_BYTES = 256;
 
     private Frames() {}
 
-    /** How much more has to come before there is something to do: the rest of a length, or of a frame. */
+    /** How many more bytes are needed to complete the length field or the frame. */
     static int missingBytes(ByteBuf begun) {
         int readable = begun.readableBytes();
         return readable < LENGTH_BYTES
@@ -20,7 +20,7 @@ final class Frames {
                 : LENGTH_BYTES + begun.getInt(begun.readerIndex()) - readable;
     }
 
-    /** Writes a small frame; what comes back is its content, until the next one is written. */
+    /** Writes a small frame, and returns its content, which is valid until the next frame is written. */
     static ByteBuf write(LinkOutput out, FrameType type, Consumer<ByteBuf> content) {
         ByteBuf buffer = out.reserve(EXPECTED_BYTES);
         int start = buffer.writerIndex();

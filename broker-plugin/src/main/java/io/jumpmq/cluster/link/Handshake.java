@@ -13,9 +13,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What both ends know until a link is open: who they are, and all that was said. With a secret, each end proves that it knows it by an HMAC over
- * its part and everything said before, in which there are both nonces, both nodes, their cluster and the version. So no proof is of use in another
- * conversation, or when it is sent back to whom it came from. The caller proves first: who listens tells strangers nothing to guess the secret by.
+ * The state of a link's handshake: both identities, and all frames so far. With a secret, each end proves that it knows
+ * it by an HMAC over its role and the earlier frames, which contain both nonces, both nodes, their cluster and the
+ * version. So a proof cannot be replayed in another handshake, or reflected to its sender. The caller proves first, so
+ * that a listening node gives strangers nothing from which to guess the secret.
  */
 final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
@@ -24,7 +25,7 @@ final class Handshake {
     /** The version that all releases before 0.2.0 report. Their queue protocols are no longer supported. */
     private static final String SNAPSHOT = "0.1.0-SNAPSHOT";
 
-    /** Whose proof it is. */
+    /** The role of the node that gives a proof. */
     enum Part {
         CALLER,
         CALLED
@@ -69,7 +70,7 @@ final class Handshake {
         note(type, Frames.write(out, type, content));
     }
 
-    /** Takes note of a frame that has come, which must be of that type. */
+    /** Records a received frame, which must have the expected type. */
     void hear(FrameType expected, FrameType type, ByteBuf content) throws LinkException {
         Fields.require(type == expected, "expected frame " + expected + ", got " + type);
         note(type, content);
@@ -80,10 +81,10 @@ final class Handshake {
         said.update(ByteBufUtil.getBytes(content));
     }
 
-    /** All that was said up to now, and who is to prove that he has heard it. */
+    /** The input of a proof: the digest of the frames so far, and the prover's role. */
     private byte[] saidTo(Part part) {
         if (digest.length == 0) {
-            digest = said.digest(); // Before the first proof: what comes after it is not added.
+            digest = said.digest(); // The digest is fixed at the first proof, and later frames are not added.
         }
         byte[] whose = part.name().getBytes(StandardCharsets.US_ASCII);
         return ByteBuffer.allocate(digest.length + whose.length)
@@ -109,7 +110,7 @@ final class Handshake {
         }
     }
 
-    /** Whether the two may talk at all, if they are who they say. */
+    /** Checks that the two nodes may talk to each other, assuming that their identities are true. */
     void requireRelated(NodeIdentity peer, Service service) throws LinkException {
         if (peer.node().equals(self.node())) {
             throw new LinkException(
@@ -143,7 +144,7 @@ final class Handshake {
         return node.cluster() == null ? "no cluster yet" : "cluster " + node.cluster();
     }
 
-    /** Whether the one who was called is the one who answers. */
+    /** Checks that the answering node is the one that was called. */
     static void requireSame(@Nullable NodeId called, NodeIdentity answering) throws LinkException {
         if (called != null && !called.equals(answering.node())) {
             throw new LinkException(

@@ -5,32 +5,34 @@ import io.netty.buffer.ByteBuf;
 
 /** One end of a lane. On its loop. */
 public interface Lane {
-    /** The largest message, in bytes; what is larger goes in parts. */
+    /** The size limit of a message. Larger ones must be sent in fragments. */
     int MAX_MESSAGE_BYTES = 1 << 20;
 
-    /** Who has more unsent should wait until it is {@linkplain LaneHandler#writable writable} again. */
+    /**
+     * A sender with more unsent bytes should wait until the lane is {@linkplain LaneHandler#writable writable} again.
+     */
     int HIGH_WATER_BYTES = 1 << 20;
 
-    /** Who has more unsent loses the connection: the peer does not read, and memory is not endless. */
+    /** With more unsent bytes the connection is closed, because the peer is not reading and memory is limited. */
     int MAX_UNSENT_BYTES = 64 << 20;
 
-    /** The life of the node at the other end. Another one never continues a lane. */
+    /** The incarnation of the node at the other end. A lane never outlasts a restart of that node. */
     Incarnation peer();
 
     /**
-     * Sends a message, which is released. It leaves when the loop's turn ends, with all others of that turn. One that the connection loses is
-     * lost, and the lane with it; one that is sent when the lane is closed is dropped.
+     * Sends a message and releases it. It leaves when the loop's turn ends, with all others of that turn. If the
+     * connection loses a message, the lane closes. A message on a closed lane is dropped.
      *
-     * @throws IllegalArgumentException when it is larger than {@link #MAX_MESSAGE_BYTES}
+     * @throws IllegalArgumentException if it is larger than {@link #MAX_MESSAGE_BYTES}
      */
     void send(ByteBuf message);
 
     /**
-     * Sends something that not every version knows, in its order among the messages. A peer that does not know it goes on without, so nothing may
-     * depend on it; once the peer has said so, no more of the kind is sent.
+     * Sends an optional extension, in order with the messages. A peer that does not know it skips it, so nothing may
+     * depend on it. Once the peer has reported that, no more of this kind are sent.
      *
-     * @param extension its number, the same in all versions: 0 … 65,535
-     * @param content released, as a message is
+     * @param extension its number, from 0 to 65,535, which is the same in all versions
+     * @param content it is released, like a message
      */
     void extend(int extension, ByteBuf content);
 
@@ -39,9 +41,12 @@ public interface Lane {
         return unsentBytes() < HIGH_WATER_BYTES;
     }
 
-    /** What was sent and has not left this node, in bytes, by this lane and those that share its connection. */
+    /** The bytes that have not left this node yet, for this lane and all that share its connection. */
     long unsentBytes();
 
-    /** Closes both ends; what was sent before still arrives. Nothing more is received, and this end's handler is told by the reason given here. */
+    /**
+     * Closes both ends. Messages that were sent before still arrive. Nothing more is received, and this end's handler
+     * gets the given reason.
+     */
     void close(String reason);
 }

@@ -2,21 +2,21 @@ package io.jumpmq.cluster.link;
 
 import io.netty.buffer.ByteBuf;
 
-/** Told what happens on a lane, on its loop and in order. What it throws ends the lane, and nothing else. */
+/** Receives the events of a lane, in order and on its loop. An exception from it closes only that lane. */
 public interface LaneHandler {
     /** The peer was unreachable and has returned, so this lane is about to open. May be called more than once, or never. */
     default void expected() {}
 
-    /** The other end is there: messages may be sent. */
+    /** The lane is open, and messages may be sent. */
     void opened(Lane lane);
 
-    /** A message, which is the handler's for as long as this call. */
+    /** Receives a message, which is valid only during this call. */
     void received(ByteBuf message);
 
     /**
-     * Something that {@linkplain Lane#extend not every version knows}; it is the handler's for as long as this call.
+     * Receives an {@linkplain Lane#extend extension}, which is valid only during this call.
      *
-     * @return whether this one does
+     * @return whether this version knows it
      */
     default boolean extended(int extension, ByteBuf content) {
         return false;
@@ -25,6 +25,6 @@ public interface LaneHandler {
     /** The lane is {@linkplain Lane#isWritable writable} again, after it was not. */
     default void writable() {}
 
-    /** It is over, or never began. Told once, and the last that is told. */
+    /** The lane has closed, or could not be opened. This is the last call, and comes exactly once. */
     void closed(String reason);
 }

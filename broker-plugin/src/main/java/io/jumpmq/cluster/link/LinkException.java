@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.link;
 
-/** The end of a connection, in words that both of its ends log. */
+/** The reason why a connection ends, which both of its ends log. */
 final class LinkException extends Exception {
     private static final long serialVersionUID = 1;
 

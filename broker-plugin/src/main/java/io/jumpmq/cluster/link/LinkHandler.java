@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One socket between nodes: bytes to its machine and back, a tick now and then. On one loop, but for the first words of who was called. */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of the channel.
+/**
+ * The Netty handler of one socket between nodes. It passes bytes and ticks to the socket's {@link LinkMachine}, and
+ * writes its output. It runs on one loop, except for the first frame on the accepting side.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A failure shows as the closing of the channel.
 final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutput {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
@@ -32,10 +35,10 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     private static final int SMALL_BUFFER_BYTES = 1 << 10;
 
-    /** For the last words to leave. */
+    /** The time that the goodbye frame gets to leave. */
     private static final int GOODBYE_MILLIS = 1_000;
 
-    /** How a connection begins. */
+    /** Creates the machine for a new connection. */
     interface Beginning {
         LinkMachine begin(LinkOutput out, long nowMillis);
     }
@@ -44,7 +47,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     private final NettyLinks links;
     private final Beginning beginning;
 
-    /** Who has called; null: the other end has. */
+    /** The outgoing connection that this socket belongs to; null if the peer has connected. */
     private final @Nullable Outgoing caller;
 
     private final String where;
@@ -71,7 +74,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         this.beginning = beginning;
     }
 
-    // What the socket tells.
+    // Socket events.
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
@@ -81,7 +84,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         scheduleTick(ctx);
     }
 
-    /** All connections have their ticks at the same moments, so that a node at rest wakes up seldom. */
+    /** All connections tick at the same moments, so that an idle node seldom wakes up. */
     private void scheduleTick(ChannelHandlerContext ctx) {
         long untilNext = LinkMachine.TICK_MILLIS - loop.wallMillis() % LinkMachine.TICK_MILLIS;
         ticking = ctx.executor()
@@ -116,7 +119,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         read.release();
     }
 
-    /** A frame that has come in parts is put together; all others are read where they are. */
+    /** A frame that arrives in parts is reassembled, and all others are read in place. */
     private void take(LinkMachine its, ByteBuf read) {
         while (read.isReadable() && !isClosing) {
             ByteBuf begun = unread;
@@ -193,7 +196,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         }
     }
 
-    /** Waits until the socket is closed, but not for ever. */
+    /** Waits until the socket is closed, with a timeout. */
     void awaitEnd() {
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
@@ -201,7 +204,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         }
     }
 
-    // What the machine asks for.
+    // The methods of LinkOutput.
 
     @Override
     public ByteBuf reserve(int bytes) {
@@ -294,7 +297,9 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     private void arrivedOn(Loop target) {
         loop = target;
-        if (context().channel().isActive()) { // Else the caller did not wait, and nobody would end the ticks.
+        if (context()
+                .channel()
+                .isActive()) { // Otherwise the caller has already gone, and nothing would stop the ticks.
             scheduleTick(context());
             tell(LinkMachine::moved);
         }
@@ -302,7 +307,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     @Override
     public void secure() {
-        handOver(); // What was said before is not encrypted.
+        handOver(); // The frames so far must leave unencrypted.
         context().flush();
         context().pipeline().addBefore(context().name(), null, new SslHandler(links.tlsEngine(caller != null)));
         context().pipeline().addBefore(context().name(), null, links.sockets().newRecordBatcher());
@@ -358,7 +363,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         LOG.warn("Closed a lane to node {}: cannot process a message from it", peer, failure);
     }
 
-    /** Nodes start and stop, and probes that only see whether the port is open come and go. */
+    /** Whether a refusal is worth a warning. Nodes that start or stop, and port probes, are normal. */
     private boolean isTrouble(Refusal refusal) {
         return switch (refusal) {
             case GOODBYE, NOT_SERVED -> false;

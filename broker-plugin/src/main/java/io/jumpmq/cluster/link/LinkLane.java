@@ -6,10 +6,10 @@ import java.util.BitSet;
 
 /** One end of a lane on an open link. */
 final class LinkLane implements Lane {
-    /** Type, lane and extension, and the content. */
+    /** The largest frame: type, lane number, extension number and content. */
     static final int MAX_FRAME_BYTES = 1 + 4 + 2 + MAX_MESSAGE_BYTES;
 
-    /** What is smaller is cheaper to copy than to hand to the socket by itself. */
+    /** A smaller message is cheaper to copy than to hand to the socket separately. */
     private static final int MAX_COPIED_BYTES = 4 << 10;
 
     private final OpenLink link;
@@ -77,7 +77,7 @@ final class LinkLane implements Lane {
         }
     }
 
-    /** What the handler throws ends the lane. */
+    /** Calls the handler, and closes the lane if it throws. */
     private void guarded(Runnable call) {
         try {
             call.run();
@@ -87,7 +87,7 @@ final class LinkLane implements Lane {
         }
     }
 
-    /** It is over by what others did. */
+    /** The peer or the connection has closed the lane. */
     void over(String reason) {
         if (!isOver) {
             isOver = true;

@@ -5,22 +5,22 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What goes wrong between nodes, for operators: a trouble that stays is told once, and again now and then. Any thread. */
+/** Logs problems between nodes. A lasting problem is logged once, and then repeated at intervals. Thread-safe. */
 final class LinkLog {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final long REPEATED_MILLIS = 600_000;
     private static final int MAX_TROUBLES = 1_000;
 
     /**
-     * What is told once.
+     * Identifies a problem, so that it is logged once.
      *
-     * @param what empty: somebody talks nonsense, which is never the same
+     * @param what empty for malformed input, whose text differs each time
      */
     private record Trouble(String where, String what) {}
 
     private final Map<Trouble, Long> told = new LinkedHashMap<>();
 
-    /** A connection could not be had, or was ended for a reason that somebody can do something about. */
+    /** A connection could not be opened, or was closed for a reason that an operator can fix. */
     void trouble(String where, LinkException reason, boolean isPeers, long nowMillis) {
         if (isNews(where, reason, nowMillis)) {
             LOG.warn("{} {}: {}", isPeers ? "Refused by" : "No link with", where, reason.reason());
@@ -51,7 +51,7 @@ final class LinkLog {
         LOG.info("No longer linked with node {}: {}", peer, reason);
     }
 
-    /** All is well there: what goes wrong next is news. */
+    /** The connection to this peer works again, so its next problem is logged at once. */
     synchronized void well(String where) {
         told.keySet().removeIf(trouble -> trouble.where.equals(where));
     }

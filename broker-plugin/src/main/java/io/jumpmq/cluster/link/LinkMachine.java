@@ -6,18 +6,19 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a connection between nodes: bytes and time go in, calls on {@link LinkOutput} come out. What is wrong with a frame, or with who sends
- * it, ends the connection, with a reason that the peer is told. Belongs to one loop.
+ * The state machine of one end of a connection between nodes. It receives bytes and ticks, and calls {@link
+ * LinkOutput}. An invalid frame or identity closes the connection, with a reason that the peer receives. It belongs to
+ * one loop.
  */
 final class LinkMachine {
-    /** How often it wants to be told the time. */
+    /** The interval of {@link #onTick}. */
     static final int TICK_MILLIS = 2_000;
 
     private static final int MAX_HANDSHAKE_MILLIS = 10_000;
 
     /** What the connection expects next. */
     interface Stage {
-        /** The largest frame, in bytes behind its length. */
+        /** The size limit of a frame, without its length field. */
         int maxFrameBytes();
 
         Stage on(FrameType type, ByteBuf content) throws LinkException;
@@ -38,7 +39,7 @@ final class LinkMachine {
         tickedMillis = nowMillis;
     }
 
-    /** The end that has called: it speaks first. */
+    /** Creates the connecting end, which sends first. */
     static LinkMachine calling(
             Credentials credentials,
             LinkOutput out,
@@ -49,12 +50,12 @@ final class LinkMachine {
         return new LinkMachine(out, nowMillis, Caller.begin(new Handshake(credentials, out), service, loop, called));
     }
 
-    /** The end that was called. */
+    /** Creates the accepting end. */
     static LinkMachine called(Credentials credentials, LinkOutput out, long nowMillis) {
         return new LinkMachine(out, nowMillis, new Called.AwaitingOpening(new Handshake(credentials, out)));
     }
 
-    /** Takes all whole frames out of what has come. */
+    /** Processes all complete frames in the input. */
     void onBytes(ByteBuf in, long nowMillis) {
         heardMillis = nowMillis;
         try {
@@ -99,7 +100,11 @@ final class LinkMachine {
 
     /** Time has passed, about {@value #TICK_MILLIS} ms. */
     void onTick(long nowMillis) {
-        heardMillis += Math.max(0, nowMillis - tickedMillis - TICK_MILLIS); // Whoever stood still cannot blame others.
+        heardMillis += Math.max(
+                0,
+                nowMillis
+                        - tickedMillis
+                        - TICK_MILLIS); // A pause of this process must not count as the peer's silence.
         tickedMillis = nowMillis;
         try {
             if (nowMillis - heardMillis >= Links.SILENCE_MILLIS) {
@@ -131,7 +136,7 @@ final class LinkMachine {
         }
     }
 
-    /** The socket is closed: nothing can be said any more. */
+    /** The socket has closed, so nothing more can be sent. */
     void onClosed(LinkException reason) {
         if (!isOver) {
             over(reason, false);

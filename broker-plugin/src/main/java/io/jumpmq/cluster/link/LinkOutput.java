@@ -3,9 +3,12 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
 
-/** All that one connection between nodes asks of the world. The socket's handler answers in production, a test's in tests. */
+/**
+ * The effects of one connection between nodes. The socket's handler implements it in production, and a simulation in
+ * tests.
+ */
 interface LinkOutput {
-    /** Room for at least so many bytes, which leave when the loop's turn ends. */
+    /** Returns a buffer with space for at least this many bytes, which are sent when the loop's turn ends. */
     ByteBuf reserve(int bytes);
 
     /** Sends a large buffer behind all that was written, without a copy. It is released. */
@@ -15,25 +18,25 @@ interface LinkOutput {
 
     long unsentBytes();
 
-    /** The rest happens on a loop that has to do with this; {@link LinkMachine#moved} is called there. */
+    /** Moves the socket to the loop for this service and index. {@link LinkMachine#moved} is then called there. */
     void moveTo(Service service, int loop) throws LinkException;
 
     /** What is written and read from now on goes through TLS. */
     void secure();
 
-    /** The peer has proven who it is: whether it may be, given who else is there. */
+    /** The peer has proven its identity. This refuses it if another live process has the same one. */
     void admit(NodeIdentity peer) throws LinkException;
 
     /** The link is open. */
     void opened(NodeIdentity peer, OpenLink link);
 
-    /** Who takes a lane that the peer opens. */
+    /** Returns the handler for a lane that the peer opens. */
     LaneHandler accept(NodeIdentity peer);
 
-    /** A lane that this end has asked for is over. One that has not succeeded is one to be careful with. */
+    /** A lane that this end has opened has closed. If it has not succeeded, the next attempt is delayed. */
     void laneOver(boolean hasSucceeded);
 
-    /** Something came that only later versions know. */
+    /** A frame or extension has arrived that only later versions know. */
     void ignored();
 
     /** Runs something after the current call. */
@@ -41,7 +44,7 @@ interface LinkOutput {
 
     long nowMillis();
 
-    /** What a handler threw has ended its lane. */
+    /** A handler has thrown, which has closed its lane. */
     void laneFailed(NodeIdentity peer, RuntimeException failure);
 
     /** Closes the socket when all that was written has left. */

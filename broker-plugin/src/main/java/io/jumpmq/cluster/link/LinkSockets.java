@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The broker's loops as links need them: each connection belongs to one of them, so that lanes need no other thread. */
 public interface LinkSockets {
-    /** Those that clients' connections and queues belong to. */
+    /** The loops of client connections and queues. */
     List<Loop> loops();
 
-    /** What runs a loop, that of the catalog among them. */
+    /** The Netty event loop that runs a loop, which may be the catalog's. */
     EventLoop eventLoop(Loop loop);
 
-    /** What is told of how much each read brings; null: nothing is. */
+    /** The {@link Coalescing} that receives the size of each read on a loop; null if there is none. */
     @Nullable Coalescing coalescing(Loop loop);
 
     /** A handler that joins the decrypted records of a socket read into one buffer. */

@@ -4,22 +4,25 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * The way to the other nodes. A lane is an ordered stream of messages between a loop here and a loop there. It lives as long as the
- * connection under it: when that is lost, its lanes are closed, and nothing is sent again. Whoever wants another opens one, and may do
- * so from {@link LaneHandler#closed} itself: attempts that fail in a row are begun after growing pauses, up to {@value #MAX_PAUSE_MILLIS} ms. A lane that is lost, or closed by the other end, soon
- * after it was opened has failed, too. Attempts to an unreachable peer do not pause once any link to it has opened: see
- * {@link LaneHandler#expected}.
+ * The connections to other nodes. A lane is an ordered stream of messages between a loop here and a loop there. When
+ * its connection is lost, the lane is closed, and nothing is sent again. The owner may open a new one, even from {@link
+ * LaneHandler#closed}. Consecutive failed attempts are delayed by growing pauses, up to {@value #MAX_PAUSE_MILLIS} ms.
+ * A lane that is lost, or closed by the other end, soon after it was opened also counts as failed. Attempts to an
+ * unreachable peer stop pausing once any link to it has opened: see {@link LaneHandler#expected}.
  *
- * <p>Any thread may call; nothing waits, and no handler is called within the call.
+ * <p>Any thread may call it. No method blocks, or calls a handler within the call.
  */
 public interface Links {
-    /** So long after one that failed, the next attempt begins at the latest. */
+    /** The longest pause after a failed attempt. */
     int MAX_PAUSE_MILLIS = 1_000;
 
-    /** What has not been heard of for so long is lost. */
+    /** A connection that is silent for this long counts as lost. */
     int SILENCE_MILLIS = 5_000;
 
-    /** Takes lanes that other nodes open for a service, each on the loop that the acceptor names. Before any is opened. */
+    /**
+     * Accepts the lanes that other nodes open for a service, each on the loop that the acceptor names. Call it before
+     * any is opened.
+     */
     void serve(Service service, LaneAcceptor acceptor);
 
     /**
@@ -30,7 +33,10 @@ public interface Links {
      */
     void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler);
 
-    /** Opens a lane for {@link Service#MEMBERS} to whoever listens at an address: how a node finds the first one that it knows. */
+    /**
+     * Opens a lane for {@link Service#MEMBERS} to the node at an address. A new node finds its first member in this
+     * way.
+     */
     void open(String host, int port, Loop loop, LaneHandler handler);
 
     /**
@@ -42,7 +48,7 @@ public interface Links {
     /** How many frames and extensions came that only later versions know. */
     long ignored();
 
-    /** What lanes are for. Each kind has connections of its own, so that none delays another. */
+    /** The purposes of lanes. Each has connections of its own, so that none delays another. */
     enum Service {
         /** The engine's messages, and proposals for the log: one connection. */
         CONSENSUS,

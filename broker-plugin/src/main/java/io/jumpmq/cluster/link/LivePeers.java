@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The processes at the other ends of open links. One identity is one process, as long as it is alive. Any thread. */
+/**
+ * The processes at the other ends of open links. While one is alive, no other process may use its identity.
+ * Thread-safe.
+ */
 final class LivePeers {
     private record Live(NodeIdentity peer, int links) {}
 
@@ -18,7 +21,7 @@ final class LivePeers {
     }
 
     /**
-     * One more link is open to it.
+     * Counts a new link to a peer.
      *
      * @return whether it is the first
      */
@@ -38,7 +41,7 @@ final class LivePeers {
     }
 
     /**
-     * One link less.
+     * Counts a closed link.
      *
      * @return whether it was the last
      */

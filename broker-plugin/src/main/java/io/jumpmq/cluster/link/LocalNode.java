@@ -6,10 +6,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node, as others come to know it.
+ * What this node tells other nodes about itself.
  *
- * @param name what people call it
- * @param version of its software
- * @param cluster that it belongs to; null while it belongs to none. Any thread asks
+ * @param name its name
+ * @param version the version of its software
+ * @param cluster supplies the id of its cluster, or null while it has none. Any thread may call it
  */
 public record LocalNode(Incarnation incarnation, String name, String version, Supplier<@Nullable UUID> cluster) {}

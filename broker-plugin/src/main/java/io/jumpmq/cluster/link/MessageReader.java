@@ -16,7 +16,7 @@ public final class MessageReader {
     private @Nullable MessageHeader header;
     private byte @Nullable [] kept;
 
-    /** One for messages of these formats, and for state records. */
+    /** Creates a reader for messages of these formats, and for state records. */
     public MessageReader(List<MessageFormat> formats) {
         this.formats = formats;
     }

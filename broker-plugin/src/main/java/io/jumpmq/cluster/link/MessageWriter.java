@@ -6,18 +6,21 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Writes messages for a {@link MessageReader}. What is the same as in the message before is not said again. */
+/** Encodes messages for a {@link MessageReader}. Fields that equal those of the previous message are omitted. */
 public final class MessageWriter {
     static final int SAME_EXCHANGE = 1;
     static final int SAME_KEY = 2;
     static final int SAME_HEADER = 4;
 
-    /** The reader is to keep this body: the next message may have {@link #KEPT_BODY} for its length. */
+    /** The reader must keep this body, because the next message may have {@link #KEPT_BODY} as its length. */
     static final int KEEP_BODY = 8;
 
     static final int KEPT_BODY = -1;
 
-    /** A body that goes to many queues is kept from so much of its copies on: what is kept takes memory until the next message. */
+    /**
+     * A body that goes to many queues is kept by the reader once its copies exceed this size. A kept body takes memory
+     * until the next message.
+     */
     private static final int MAX_COPIES_BYTES = 1 << 20;
 
     private String exchange = "";
@@ -57,7 +60,7 @@ public final class MessageWriter {
         }
     }
 
-    /** Lets go of the last body. */
+    /** Releases the last body. */
     public void endRound() {
         body = null;
     }

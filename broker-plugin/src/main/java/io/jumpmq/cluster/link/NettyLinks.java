@@ -35,7 +35,7 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /** Links over TCP on the broker's loops. */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of a channel.
+@SuppressWarnings("FutureReturnValueIgnored") // A failure shows as the closing of a channel.
 public final class NettyLinks implements Links, AutoCloseable {
     private static final int CONNECT_MILLIS = 2_000;
     private static final int READS_PER_TURN = 2;
@@ -44,7 +44,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     /** Several batches, so that few are read in halves. */
     private static final int MAX_READ_BYTES = 256 << 10;
 
-    /** Beyond which strangers are turned away. */
+    /** Further connections are refused. */
     private static final int MAX_CONNECTIONS = 10_000;
 
     private record Route(Loop loop, Object peer, Service service, int there) {}
@@ -67,12 +67,13 @@ public final class NettyLinks implements Links, AutoCloseable {
     private volatile @Nullable String incompatibility;
 
     /**
-     * Links that neither listen nor call yet.
+     * Creates links that neither listen nor connect yet.
      *
-     * @param members where each is to be found; null: nobody knows it. Any thread asks
-     * @param secret null: certificates alone prove that a node belongs here
-     * @param tls with this node's certificate, trusting those alone who make nodes' certificates; both ends show theirs. Null: nothing is encrypted
-     * @throws IllegalArgumentException when there is neither
+     * @param members finds a member's address, or null if it is unknown. Any thread may call it
+     * @param secret null if only certificates prove that a node belongs to the cluster
+     * @param tls this node's certificate, and only the CAs of node certificates; both ends present theirs. Null for no
+     *     encryption
+     * @throws IllegalArgumentException if there is neither a secret nor TLS
      */
     public NettyLinks(
             LinkSockets sockets,
@@ -90,11 +91,11 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     /**
-     * Lets other nodes connect.
+     * Starts to accept connections from other nodes.
      *
      * @param address port 0 takes a free one
      * @return the port
-     * @throws IOException when the address cannot be had
+     * @throws IOException if the address cannot be bound
      */
     public int listen(InetSocketAddress address) throws IOException {
         EventLoop first = sockets.eventLoop(sockets.loops().get(0));
@@ -188,7 +189,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         route.loop.submit(opener -> caller(route, dialer).open(opener), handler);
     }
 
-    /** On the route's loop, which alone adds and removes it. */
+    /** Call it on the route's loop, which is the only one that adds and removes this entry. */
     private Outgoing caller(Route route, Outgoing.Dialer dialer) {
         return outgoing.computeIfAbsent(
                 route, unused -> new Outgoing(route.loop, dialer, new Backoff(random), () -> outgoing.remove(route)));
@@ -249,12 +250,15 @@ public final class NettyLinks implements Links, AutoCloseable {
         return SocketErrors.reason(failure);
     }
 
-    /** Whether others refuse this process now because another one is alive with its identity. It may have gone without their having noticed. */
+    /**
+     * Whether other nodes currently refuse this process because another one has its identity. That one may have died
+     * without their noticing.
+     */
     public boolean isTakenForCopy() {
         return suspicion.isOpenAt(sockets.loops().get(0).nowMillis());
     }
 
-    /** Completed when this process runs on a copy of the data of a node that is alive: it must not go on. */
+    /** Completes if this process runs on a copy of a live node's data directory. It must then stop. */
     public CompletableFuture<Void> isCopy() {
         return suspicion.proven();
     }
@@ -274,7 +278,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         return ignored.get();
     }
 
-    /** Says goodbye to all nodes, and waits a moment until they have heard it. Lanes are closed; whoever opens new ones is refused. */
+    /** Says goodbye to all nodes, and waits briefly for that to be sent. Lanes are closed, and new ones are refused. */
     @Override
     public void close() {
         isClosed = true;
@@ -284,7 +288,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         open.forEach(LinkHandler::awaitEnd);
     }
 
-    // What connections ask for.
+    // The methods from here on serve the connections.
 
     LinkSockets sockets() {
         return sockets;

@@ -7,12 +7,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a node says that it is.
+ * The identity that a node claims.
  *
- * @param cluster null: it belongs to none yet
- * @param process chosen at random when the process starts: a copy of a data directory has another
- * @param name what people call it
- * @param version of its software
+ * @param cluster null if it belongs to none yet
+ * @param process chosen at random when the process starts, so that two processes on copies of one data directory differ
+ * @param name its name
+ * @param version the version of its software
  */
 record NodeIdentity(@Nullable UUID cluster, Incarnation incarnation, long process, String name, String version) {
     void write(ByteBuf out) {

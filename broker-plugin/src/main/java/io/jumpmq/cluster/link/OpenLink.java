@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** A connection whose ends know each other, and its lanes. Who has called opens them. */
+/** An authenticated connection and its lanes. Only the connecting side opens lanes. */
 final class OpenLink implements Stage {
     private static final int MAX_LANES = 10_000;
 
-    /** A connection that has no lane for so long is closed by who has called. */
+    /** The connecting side closes a connection that has had no lane for this long. */
     private static final int MAX_IDLE_TICKS = 30;
 
     private final LinkOutput out;
@@ -71,7 +71,7 @@ final class OpenLink implements Stage {
         if (lane != null) {
             lane.on(type, content);
         } else {
-            // What was on its way to a lane that was closed here.
+            // A frame may still have been in flight to a lane that this end has closed.
             Fields.require(number >= 1 && number <= lastLane, "frame " + type + " for an unknown lane");
         }
         return this;
@@ -93,13 +93,16 @@ final class OpenLink implements Stage {
         Frames.write(out, type, frame -> frame.writeInt(lane));
     }
 
-    /** Whether a message may still be sent: when the peer reads nothing for long, there is no room left. */
+    /**
+     * Whether a message may still be sent. It may not once the peer has read nothing for so long that the limit is
+     * reached.
+     */
     boolean hasRoom() {
         isOverfull |= out.unsentBytes() > Lane.MAX_UNSENT_BYTES;
         return !isOverfull;
     }
 
-    /** A lane is over, and was what was wanted of it or not. */
+    /** Removes a closed lane, and reports whether it had succeeded. */
     void forget(LinkLane lane, boolean hasSucceeded) {
         lanes.remove(lane.number());
         if (hasCalled) {

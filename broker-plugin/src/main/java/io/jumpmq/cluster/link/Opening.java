@@ -5,18 +5,18 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * What a caller says first, so that the rest can happen on the right loop, in the right version and through TLS. Its layout is that of all versions;
- * later ones may add to it.
+ * A caller's first frame, which selects the loop, the protocol version and TLS for the rest. Its layout is the same in
+ * all versions, and later ones may append to it.
  *
- * @param oldest version that the caller speaks
- * @param newest version that it speaks
- * @param loop of the node that is called, counted from 0, modulo how many it has
+ * @param oldest the oldest version that the caller speaks
+ * @param newest the newest version that it speaks
+ * @param loop the index of the called node's loop, modulo its number of loops
  */
 record Opening(int oldest, int newest, Service service, int loop, boolean isTls) {
-    /** The one version that there is. */
+    /** The only version so far. */
     static final int VERSION = 1;
 
-    /** No other protocol's first bytes. */
+    /** These first bytes differ from those of other protocols. */
     private static final int MAGIC = 0x4A4D504C;
 
     private static final List<Service> SERVICES =
