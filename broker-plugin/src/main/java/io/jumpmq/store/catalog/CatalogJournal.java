@@ -57,9 +57,9 @@ public final class CatalogJournal {
     private Disk.File journal;
 
     /** The file's size. The part after {@link #end} is filled with zeros, so its disk space is already allocated. */
-    private long allocated;
+    private volatile long allocated;
 
-    private long snapshotBytes;
+    private volatile long snapshotBytes;
 
     /** The end of the written records. The flushing thread reads it. */
     private volatile long end;
@@ -182,8 +182,8 @@ public final class CatalogJournal {
         return Records.encode(payloads, generation, offset);
     }
 
-    /** Whether the file has so little free space that it should be extended. */
-    public synchronized boolean isShort() {
+    /** Whether the file has so little free space that it should be extended. It takes no lock: the store's writer asks in each round, and confirms must not wait for a snapshot. */
+    public boolean isShort() {
         return left() < step;
     }
 
@@ -275,7 +275,7 @@ public final class CatalogJournal {
         snapshot(catalog, deletedQueues, () -> {});
     }
 
-    /** Reports progress after each change. It encodes them without the lock, which the store's writer also takes. */
+    /** Reports progress after each change. */
     void snapshot(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) throws IOException {
         List<byte[]> payloads = new ArrayList<>();
         for (Change change : catalog) {

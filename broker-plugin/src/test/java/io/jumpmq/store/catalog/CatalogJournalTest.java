@@ -37,6 +37,8 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -180,6 +182,15 @@ class CatalogJournalTest {
         assertThat(disk.list().stream().filter(name -> CatalogJournal.number(name) > 0))
                 .as("older generations are gone")
                 .hasSize(2);
+    }
+
+    @Test
+    void theStoresWriterChecksTheFreeSpaceWithoutWaitingForASnapshot() throws Exception {
+        CatalogJournal journal = new Subject(new SimulatedDisk()).journal;
+
+        synchronized (journal) { // A snapshot holds this lock while it writes its files.
+            assertThat(CompletableFuture.supplyAsync(journal::isShort).get(10, TimeUnit.SECONDS)).isFalse();
+        }
     }
 
     @Test
