@@ -1,9 +1,9 @@
 package io.jumpmq.cluster.link;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.util.collection.LongObjectHashMap;
-import io.netty.util.collection.LongObjectMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -11,7 +11,9 @@ import java.util.function.Function;
 public final class PendingRequests {
     private record Pending<R>(Function<ByteBuf, R> decoder, Consumer<R> onResponse, Consumer<String> onFailure) {}
 
-    private final LongObjectMap<Pending<?>> pending = new LongObjectHashMap<>();
+    /** Not one of Netty's primitive maps: each removal from those scans all consecutive keys after it. */
+    private final Map<Long, Pending<?>> pending = new HashMap<>();
+
     private long lastId;
 
     /** Registers a request, and returns the id of its response. */

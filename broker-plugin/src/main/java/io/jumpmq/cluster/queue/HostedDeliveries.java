@@ -56,8 +56,8 @@ final class HostedDeliveries {
     /** Leaders to which a delivery was returned because its consumer had already left. */
     private final Set<LeaderPort> late = new HashSet<>();
 
-    /** The leaders that have not answered a resumption yet. */
-    private final List<LeaderPort> resuming = new ArrayList<>();
+    /** The leaders that have not answered a resumption yet, by the id of its request. */
+    private final Map<Long, LeaderPort> resuming = new LinkedHashMap<>();
 
     private boolean isOver;
     private boolean isStandbyCheckScheduled;
@@ -132,8 +132,8 @@ final class HostedDeliveries {
         }
     }
 
-    List<LeaderPort> resuming() {
-        return resuming;
+    Collection<LeaderPort> resuming() {
+        return resuming.values();
     }
 
     /**
@@ -162,9 +162,9 @@ final class HostedDeliveries {
                 List.copyOf(suspended.consumers.values()), suspended.deliveries, suspended.holder);
         Resumption resumption =
                 new Resumption(received.origin(), received.resendFrom(), resumed, received.claims(), replaced);
-        resuming.add(leader);
+        resuming.put(requestId, leader);
         leader.resume(loop, resumption, reply -> {
-            resuming.remove(leader);
+            resuming.remove(requestId);
             if (reply instanceof Answered<Resumed> answered) {
                 onResumed(attachment, hosted, received.claims(), answered.value());
             } else if (!suspended.isEmpty()) {

@@ -228,12 +228,13 @@ final class QueueHost implements LaneHandler {
             version = now;
             queues.clear();
         }
+        long knownBefore = known;
         known = Math.max(known, broker.queues().newestQueue());
         Deferred first = deferred.peek();
         if (first != null && loop.nowMillis() - first.sinceMillis >= CATALOG_LAG_MILLIS) {
             known = Math.max(known, first.queue);
         }
-        for (int left = deferred.size(); left > 0 && !hasEnded; left--) {
+        for (int left = known > knownBefore ? deferred.size() : 0; left > 0 && !hasEnded; left--) {
             Deferred next = deferred.remove();
             if (next.queue <= known) {
                 next.order.run();

@@ -15,8 +15,6 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
-import io.netty.util.collection.IntObjectHashMap;
-import io.netty.util.collection.IntObjectMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +68,7 @@ final class FollowerLane implements LaneHandler {
     private final BatchReader batches;
     private final MessageReader reader;
     private final MessageWriter writer = new MessageWriter();
-    private final IntObjectMap<Session> sessions = new IntObjectHashMap<>();
+    private final Map<Integer, Session> sessions = new HashMap<>();
 
     /** The sessions that are not accepted yet, by queue id. */
     private final Map<Long, Session> waiting = new HashMap<>();

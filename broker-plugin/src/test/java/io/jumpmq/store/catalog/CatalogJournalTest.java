@@ -37,10 +37,10 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.ServiceLoader;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -189,7 +189,8 @@ class CatalogJournalTest {
         CatalogJournal journal = new Subject(new SimulatedDisk()).journal;
 
         synchronized (journal) { // A snapshot holds this lock while it writes its files.
-            assertThat(CompletableFuture.supplyAsync(journal::isShort).get(10, TimeUnit.SECONDS)).isFalse();
+            assertThat(CompletableFuture.supplyAsync(journal::isShort).get(10, TimeUnit.SECONDS))
+                    .isFalse();
         }
     }
 
