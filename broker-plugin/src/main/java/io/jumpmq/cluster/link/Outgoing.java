@@ -6,9 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The connection by which lanes from one loop to another one's leave, when there is one, and those who wait for it. On that loop. */
+/**
+ * The connection, if there is one, that carries the lanes from one loop to a loop of another node, and the lanes that
+ * wait for it. It runs on the local loop.
+ */
 final class Outgoing {
-    /** Makes a connection, whose end or failure is told to who wants it. */
+    /** Opens a connection, and reports its end or failure to the {@link Outgoing} that asked. */
     interface Dialer {
         void dial(Outgoing caller);
     }
@@ -85,7 +88,7 @@ final class Outgoing {
         }
     }
 
-    /** The connection is lost, or could not be had. */
+    /** The connection was lost, or could not be opened. */
     void closed(String reason) {
         if (isDialOutdated) {
             isDialOutdated = false;

@@ -1,10 +1,10 @@
 package io.jumpmq.cluster.link;
 
-/** Why a connection between nodes is not to be, or ends. Its code travels. */
+/** Why a connection between nodes is refused or closed. The code is sent to the peer. */
 enum Refusal {
-    /** Of a later version, most likely. */
+    /** An unknown code, most likely from a later version. */
     OTHER(0),
-    /** What came is no frame, or none for now. */
+    /** The input is not a frame, or not one that is allowed now. */
     BAD_FRAME(1),
     INCOMPATIBLE_VERSION(2),
     /** One of the two uses TLS, the other does not. */
@@ -17,16 +17,16 @@ enum Refusal {
     SELF(7),
     /** Another node answered than the one that was called. */
     OTHER_NODE(8),
-    /** There are more connections or lanes than anybody needs. */
+    /** The limit of connections or lanes is exceeded. */
     TOO_MANY(9),
     SILENCE(10),
-    /** The peer reads too little. */
+    /** The peer reads so slowly that the limit of unsent bytes is exceeded. */
     UNSENT(11),
     /** The node stops, or has no use for the connection any more. */
     GOODBYE(12),
-    /** The node has nobody for such lanes, or not yet. */
+    /** The node does not serve this kind of lane, or not yet. */
     NOT_SERVED(13),
-    /** One end does not trust the other's certificate, or cannot use TLS as the other does. */
+    /** One end does not trust the other's certificate, or their TLS settings are incompatible. */
     TLS_FAILED(14);
 
     private static final Refusal[] ALL = values();

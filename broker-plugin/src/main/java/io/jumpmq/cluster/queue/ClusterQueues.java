@@ -227,7 +227,7 @@ public final class ClusterQueues implements QueuePlacement {
         if (set.epoch() > 0) {
             return new LeaderLocation(set, true, lookUp);
         }
-        LeaderPort only = lookUp.get(); // Absent if it ended with an earlier incarnation of this node.
+        LeaderPort only = lookUp.get(); // The queue is absent if it ended with an earlier incarnation of this node.
         return new LeaderLocation(set, true, () -> only);
     }
 
@@ -296,7 +296,7 @@ public final class ClusterQueues implements QueuePlacement {
         parts().node.commands().loop().submit(ClusterQueues::forgetDeparted, this);
     }
 
-    /** Routers are no members, so each is forgotten with its last lane. */
+    /** Routers are not members, so each is forgotten when its last lane closes. */
     @Override
     public void forgetDeparted() {
         ClusterRecord cluster = parts().node.commands().catalog().cluster();

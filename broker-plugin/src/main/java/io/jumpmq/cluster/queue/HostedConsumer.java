@@ -65,7 +65,7 @@ final class HostedConsumer implements Subscriber {
         return isMember;
     }
 
-    /** Tells the other node if it has begun or ceased to stand by. */
+    /** Tells the other node when this consumer goes on standby or becomes active. */
     void reportStandby() {
         if (standsBy == queue.serves(numberAtLeader)) {
             standsBy = !standsBy;

@@ -49,7 +49,7 @@ final class LeaderLink {
         return lane;
     }
 
-    /** Whether a lane is needed, and the last one was lost or could not be opened. Any thread. */
+    /** Whether a lane is needed, and the last one was lost or could not be opened. Any thread may call it. */
     boolean isDown() {
         return isDown;
     }
@@ -116,7 +116,7 @@ final class LeaderLink {
                 Math.max(WatchedFigures.INTERVAL_MILLIS, peer.queues().size()));
     }
 
-    /** By queue. Any thread. */
+    /** The lag of each queue. Any thread may call it. */
     Map<Long, QueueLag> lags() {
         return lags;
     }

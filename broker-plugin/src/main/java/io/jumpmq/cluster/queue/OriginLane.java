@@ -100,10 +100,10 @@ final class OriginLane implements LaneHandler {
         return isGivenUp;
     }
 
-    // Orders.
+    // Orders to the leader's node.
 
     private ByteBuf begin(Order order, long queue) {
-        writeAcknowledged(); // Keeps the order of the calls.
+        writeAcknowledged(); // Earlier acknowledgements are written first, which keeps the order of the calls.
         return outbox.begin(order, queue);
     }
 
@@ -349,7 +349,7 @@ final class OriginLane implements LaneHandler {
         return Wire.readList(in, ByteBuf::readInt).iterator()::next;
     }
 
-    // Reports.
+    // Reports from the leader's node.
 
     @Override
     public void expected() {
@@ -360,7 +360,7 @@ final class OriginLane implements LaneHandler {
     public void opened(Lane lane) {
         if (link.opened(this)) {
             isOpen = true;
-            // Before any order, since a leader of release 0.2.0 chooses its encodings by this.
+            // This precedes all orders, since a leader of release 0.2.0 chooses its encodings by it.
             lane.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
             outbox.open(lane);
         } else {

@@ -22,15 +22,15 @@ final class Parting {
 
     final LeaderPort leader;
 
-    /** The leader's numbers, by those on the other node. */
+    /** The consumers' numbers at the leader, by their numbers on the other node. */
     final Map<Long, Long> consumers = new LinkedHashMap<>();
 
-    /** The leader's numbers of those that came with a resumption. */
+    /** The leader's numbers of the consumers that came with a resumption. */
     final Map<Identity, Long> resumed = new HashMap<>(0);
 
     final List<Delivery> deliveries = new ArrayList<>();
 
-    /** Its deliveries return too, by the leader's own record. */
+    /** The deliveries that the leader has recorded under this holder return too. */
     @Nullable DeliveryHolder holder;
 
     Parting(LeaderPort leader) {

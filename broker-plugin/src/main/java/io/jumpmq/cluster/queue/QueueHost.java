@@ -54,7 +54,7 @@ final class QueueHost implements LaneHandler {
     /** The leaders at which the origin has resumed. It reaches no later leader of such a queue without resuming again. */
     private final LongObjectMap<LeaderPort> attached = new LongObjectHashMap<>();
 
-    /** Those of them that wait for another resumption when the lane breaks, with their ids. */
+    /** The attached leaders that wait for another resumption when the lane breaks, with their ids. */
     private final Map<LeaderPort, Long> outlivingLane = new HashMap<>();
 
     /** The {@link Origin#id} of the other end, once it has resumed. */

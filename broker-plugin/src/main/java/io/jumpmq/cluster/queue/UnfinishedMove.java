@@ -52,7 +52,7 @@ final class UnfinishedMove implements Subscriber {
         this.source = source;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     void start() {
         loop.submit(
                 terms -> {
@@ -70,11 +70,13 @@ final class UnfinishedMove implements Subscriber {
             return;
         }
         if (hasFailed && inFlight == 0 && !waiting.isEmpty()) {
-            send(waiting.pollFirstEntry().getValue()); // This one must arrive before the others follow.
+            send(waiting.pollFirstEntry().getValue()); // This message must arrive before the others follow.
         }
         if (!isClosed && move.isLastStep() && isEmpty()) {
             isClosed = true;
-            source.resign(); // It is about to be deleted, so it must not confirm a publish of a node that is behind.
+            source
+                    .resign(); // The source is about to be deleted, so it must not confirm a publish of a node that is
+                               // behind.
         }
         if (!isProposing && (isClosed || !move.isLastStep())) {
             isProposing = true;
@@ -145,7 +147,7 @@ final class UnfinishedMove implements Subscriber {
 
     @Override
     public void wantsCredit() {
-        // It needs no credit.
+        // This consumer needs no credit.
     }
 
     @Override

@@ -26,7 +26,7 @@ final class VisitingOrigins {
     private final Map<Long, Visit> visits = new HashMap<>();
     private final Map<Key, Parting> suspended = new HashMap<>();
 
-    /** What waits for the suspensions that are {@linkplain #expect expected}. */
+    /** The actions that wait for {@linkplain #expect expected} suspensions. */
     private final Map<Key, List<Runnable>> waiting = new HashMap<>();
 
     VisitingOrigins(Loop loop) {

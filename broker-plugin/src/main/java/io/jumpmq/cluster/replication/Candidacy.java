@@ -42,7 +42,7 @@ final class Candidacy {
         if (cluster.version() < ClusterRecord.CANDIDATE_ELECTIONS || !set.mayElect(self, cluster.availability())) {
             restartWait();
         } else if (shared.loop.nowMillis() >= dueMillis) {
-            restartWait(); // A request that is lost or stale is repeated after it.
+            restartWait(); // A request that is lost or stale is repeated after the next wait.
             shared.propose(ReplicaRequest.of(queue, set, ReplicaRequest.Kind.ELECT, self), outcome -> {});
         }
     }

@@ -34,7 +34,7 @@ final class CatchUp {
     private long highest = -1;
     private @Nullable List<Runnable> held;
 
-    /** Any thread may read. */
+    /** An estimate of the bytes left to send. Any thread may read it. */
     private long bytesLeft;
 
     private long growthBytes;
@@ -117,7 +117,7 @@ final class CatchUp {
         return !follower.isCatchingUpBy(this);
     }
 
-    /** Whether confirms wait for it. */
+    /** Whether confirms wait for this follower. */
     boolean isUrgent() {
         return follower.isAwaited() || leadership.needsFollowers();
     }

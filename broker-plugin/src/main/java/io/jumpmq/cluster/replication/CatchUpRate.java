@@ -18,7 +18,7 @@ final class CatchUpRate {
 
     private long bytesPerSecond = Replicas.DEFAULT_CATCH_UP_RATE;
 
-    /** When all bytes so far will have been paid for. */
+    /** The time at which the rate limit has covered all bytes so far. */
     private double paidAtMillis;
 
     synchronized void limit(long newBytesPerSecond) {

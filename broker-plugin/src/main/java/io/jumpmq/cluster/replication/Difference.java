@@ -9,9 +9,10 @@ import org.roaringbitmap.longlong.LongIterator;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * What makes a follower's replica equal to the leader's.
+ * The changes that make a follower's replica equal to the leader's.
  *
- * @param surplus ranges to delete, the highest first. In this order, a crash leaves no publish whose predecessors were lost
+ * @param surplus ranges to delete, the highest first. In this order, a crash leaves no publish whose predecessors were
+ *     lost
  * @param states the states to set, by position
  * @param missing the positions of messages to send
  */

@@ -26,7 +26,7 @@ final class FollowerSession {
     private final Replica replica;
     private volatile LeaderLane lane;
 
-    /** On the lane; 0: no session is open. */
+    /** The session's id on the lane; 0 if no session is open. */
     private int id;
 
     private volatile ReplicationStatus.State state = ReplicationStatus.State.DISCONNECTED;
@@ -39,7 +39,7 @@ final class FollowerSession {
     /** The newest version of the replica set that it has flushed. */
     private long adoptedVersion;
 
-    /** The first mark that it was sent since it began to follow, and the last that there is. */
+    /** The first mark that it was sent since it began to follow, and the latest mark. */
     private long firstMark;
 
     private long lastMark;
@@ -49,7 +49,7 @@ final class FollowerSession {
 
     private long majorityMillis;
 
-    // For operators; any thread may read.
+    // A statistic for operators, which any thread may read.
     private long flushedBytes;
     private long behindSinceNanos = NOT_BEHIND;
 
@@ -303,7 +303,7 @@ final class FollowerSession {
         }
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     ReplicationStatus.Follower status() {
         CatchUp current = catchUp;
         return new ReplicationStatus.Follower(

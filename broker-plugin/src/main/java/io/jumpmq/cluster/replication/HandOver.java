@@ -50,7 +50,7 @@ final class HandOver {
     private @Nullable Attempt attempt;
     private long retryAtMillis;
 
-    /** Since when the next attempt has waited for dead letters; 0: it does not. */
+    /** When the next attempt began to wait for dead letters; 0 if it is not waiting. */
     private long waitsSinceMillis;
 
     HandOver(ReplicaLoop shared, Leadership leadership, Serving serving) {
@@ -121,7 +121,10 @@ final class HandOver {
         });
     }
 
-    /** Once the request is out, the queue stays stopped until the catalog has decided: the successor may lead already. */
+    /**
+     * Once the request is sent, the queue stays stopped until the catalog has decided, because the successor may lead
+     * already.
+     */
     private void proceed(ReplicaSet set, Attempt current) {
         leadership.reviewSoon();
         boolean isWanted = current.successor.equals(successor(set)) && isReady(set, current.successor);

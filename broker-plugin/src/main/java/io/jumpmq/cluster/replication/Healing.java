@@ -30,7 +30,7 @@ final class Healing {
 
     private final Set<FollowerSession> lacking = new HashSet<>(0);
 
-    /** Those whose absence was logged. */
+    /** The followers whose absence was logged. */
     private final Set<FollowerSession> absent = new HashSet<>(0);
 
     Healing(ReplicaLoop shared, Leadership leadership) {
@@ -56,7 +56,10 @@ final class Healing {
         });
     }
 
-    /** The store has found damage, which a load may be healing already: reads the message after that, to see. */
+    /**
+     * The store has found damage, which a load may be healing already. This reads the message after that load, to see
+     * whether it is still damaged.
+     */
     void check(long position) {
         heal(List.of(), none -> leadership.log().read(position, 1, 1, loaded -> {}));
     }
@@ -88,7 +91,7 @@ final class Healing {
         advance();
     }
 
-    /** To be called when followers come or go. */
+    /** Continues the work. Call it when a follower connects or disconnects. */
     void advance() {
         for (Task task = tasks.peek(); task != null; task = tasks.peek()) {
             Long position = task.positions.peek();

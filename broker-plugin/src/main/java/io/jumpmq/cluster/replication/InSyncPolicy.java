@@ -30,7 +30,7 @@ final class InSyncPolicy {
         long slowAtMillis;
         boolean isServed;
 
-        /** Since when it has kept up; 0: it does not. */
+        /** When the follower began to keep up; 0 if it does not. */
         long keepsUpSinceMillis;
     }
 
@@ -91,7 +91,8 @@ final class InSyncPolicy {
             if (!set.inSync().contains(follower.node())) {
                 reviewOutOfSync(set, follower, follower.isFollowing() && !fails, healthy < set.minimum());
             } else if (fails && !isHealthy(follower) && healthy >= set.minimum()) {
-                // Rule 5: enough stay. Rule 4: the follower is awaited until the catalog has removed it.
+                // Rule 5: enough replicas stay in sync. Rule 4: the follower is awaited until the catalog has removed
+                // it.
                 removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
                 leadership.proposals().propose(set, Kind.REMOVE_IN_SYNC, follower.node());
             }

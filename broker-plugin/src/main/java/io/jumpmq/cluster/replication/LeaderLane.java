@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 /** Carries the records of all queues that one loop leads to one loop of a follower. It reconnects while any queue needs it. */
 final class LeaderLane implements LaneHandler {
 
-    /** With this much of other records on top of the window, the lane closes: they would fill this node's memory. */
+    /**
+     * If records other than messages exceed the window by this much, the lane closes, because they would fill this
+     * node's memory.
+     */
     private static final long MAX_OTHER_BYTES = 32 << 20;
 
     /** The follower is asked to flush this often per window, also if no queue waits. */
@@ -54,7 +57,7 @@ final class LeaderLane implements LaneHandler {
     private int lastSession;
     private long reconnectedAtMillis;
 
-    // Offsets in all that was ever sent.
+    // Offsets in the stream of all bytes that were sent.
     private long sent;
     private long marked;
     private long flushed;
@@ -102,7 +105,7 @@ final class LeaderLane implements LaneHandler {
         return shared.isResponsive(node);
     }
 
-    /** Has each queue review its followers. */
+    /** Makes each queue review its followers. */
     void changed() {
         List.copyOf(followers).forEach(FollowerSession::laneChanged);
     }
@@ -209,7 +212,7 @@ final class LeaderLane implements LaneHandler {
         }
     }
 
-    /** @param bytes about the record's size */
+    /** @param bytes the record's approximate size */
     private void endRecord(int bytes) {
         Objects.requireNonNull(connection).out.end();
         sent += bytes;

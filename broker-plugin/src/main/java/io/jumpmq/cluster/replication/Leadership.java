@@ -26,7 +26,7 @@ final class Leadership {
 
     private @Nullable ReplicaSet set;
 
-    @SuppressWarnings("VolatileArrayField") // It is replaced, never changed.
+    @SuppressWarnings("VolatileArrayField") // The array is replaced, and never changed.
     private volatile FollowerSession[] sessions = NO_SESSIONS;
 
     /** The last version of the set that may have removed a replica from those in sync, or from the candidates. */
@@ -96,7 +96,7 @@ final class Leadership {
         all.forEach(FollowerSession::close);
     }
 
-    /** Does what the followers' states and the time call for. To be called whenever one of them may have changed. */
+    /** Acts on the followers' states and on elapsed timeouts. Call it whenever one of them may have changed. */
     void review() {
         ReplicaSet current = set;
         if (current == null || hasEnded) {
@@ -118,7 +118,10 @@ final class Leadership {
         }
     }
 
-    /** No replica can read a message. If its confirm is still due, the queue starts again, so that its origin hears otherwise. */
+    /**
+     * No replica can read a message. If its confirm is still pending, the queue restarts, so that the publisher gets no
+     * confirm for it.
+     */
     void lost(long position) {
         if (set != null && position >= set.firstPosition() && position > safety().safePosition()) {
             serving.stop();
@@ -217,17 +220,17 @@ final class Leadership {
         return set != null && parts().inSync.healthy(set) < set.minimum();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     String alarm() {
         return alarm;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     List<ReplicationStatus.Follower> followers() {
         return List.of(sessions).stream().map(FollowerSession::status).toList();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     ReplicationStatus.Batches batches() {
         Parts started = parts;
         return started == null ? ReplicationStatus.Batches.NONE : started.safety.batches();

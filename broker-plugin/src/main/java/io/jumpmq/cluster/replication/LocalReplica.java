@@ -171,13 +171,13 @@ final class LocalReplica implements LogListener {
         log.deleteQueue();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     List<ReplicationStatus.Follower> followers() {
         Leadership current = leadership;
         return current == null ? List.of() : current.followers();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     ReplicationStatus.Batches batches() {
         Leadership current = leadership;
         return current == null ? ReplicationStatus.Batches.NONE : current.batches();

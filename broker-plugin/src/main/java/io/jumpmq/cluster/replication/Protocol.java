@@ -36,7 +36,7 @@ final class Protocol {
         STATE,
         /** Asks for the message at a position. */
         FETCH,
-        /** Asks the follower to flush all earlier records: their size in all. */
+        /** Asks the follower to flush all earlier records. It contains their total size. */
         MARK,
         /** Retired; it keeps the later codes in place. */
         PING,

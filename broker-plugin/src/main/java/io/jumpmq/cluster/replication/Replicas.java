@@ -89,7 +89,7 @@ public final class Replicas implements ReplicationStatus {
         }
     }
 
-    /** Negative: this node has no replica of the queue. */
+    /** The store id of this node's replica of a queue; negative if it has none. */
     private long storeIdHere(QueueRecord queue) {
         ReplicaSet set = queue.replicas();
         if (set != null) {
@@ -115,7 +115,7 @@ public final class Replicas implements ReplicationStatus {
         return replica;
     }
 
-    /** A queue is gone. */
+    /** A queue was deleted. */
     public void deleted(QueueRecord queue) {
         LocalReplica replica = replicas.remove(queue.id());
         if (replica != null) {

@@ -15,15 +15,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's log: does each call to the local store and sends it to the followers, and reports a message as durable when it is
- * safe. For a classic queue with one replica it only passes the calls on.
+ * A leader's log. It passes each call to the local store and sends it to the followers, and reports a message as
+ * durable when it is safe. For a classic queue with one replica it only passes the calls on.
  */
 final class ReplicatingLog implements MessageLog {
     private final Leadership leadership;
     private final LocalReplica replica;
     private final ReplicaLog local;
 
-    /** The tickets of the running queue's loads, by those that the store was given. */
+    /** The tickets of the running queue's loads, by the tickets that the store was given. */
     private final Map<Integer, Integer> loads = new HashMap<>(0);
 
     private @Nullable LogListener queue;
@@ -45,7 +45,10 @@ final class ReplicatingLog implements MessageLog {
 
     void replicate(boolean on) {
         if (on && !isReplicating && lastPersistent >= 0) {
-            leadership.safety().appendedUpTo(lastPersistent); // The store's own answer no longer counts.
+            leadership
+                    .safety()
+                    .appendedUpTo(
+                            lastPersistent); // The local store's result no longer decides whether the message is safe.
         }
         isReplicating = on;
     }

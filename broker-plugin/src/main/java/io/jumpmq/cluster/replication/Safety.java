@@ -37,7 +37,7 @@ final class Safety {
     private long safePosition = -1;
     private long position = -1;
 
-    /** Any thread may read. */
+    /** The size of all messages so far. Any thread may read it. */
     private long bytes;
 
     Safety(ReplicaLoop shared, Leadership leadership) {

@@ -25,7 +25,7 @@ final class Serving {
     /** Positions up to here may have been delivered; null: the store knows. */
     private @Nullable Long seen;
 
-    /** Above all positions that an earlier run of the queue has given. */
+    /** A position above all that an earlier run of the queue has assigned. */
     private long nextPosition;
 
     /** The queue starts only in a later epoch than this: an earlier run has proposed its deletion, which could discard new messages. */
@@ -40,7 +40,7 @@ final class Serving {
         this.replica = replica;
     }
 
-    /** On the catalog's loop. */
+    /** Starts a queue without replicas. Call it on the catalog's loop. */
     void startUnreplicated() {
         QueueLeader created = create();
         hasStarted = true;

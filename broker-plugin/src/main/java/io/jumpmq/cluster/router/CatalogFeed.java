@@ -29,7 +29,10 @@ public final class CatalogFeed implements CatalogRecorder {
     private @Nullable GossipEndpoint endpoint;
     private long historyBytes;
 
-    /** 0 until this process has applied an entry: a restart may have recovered half of one. */
+    /**
+     * The last applied index. It is 0 until this process has applied an entry, because a restart may have recovered
+     * half of one.
+     */
     private long index;
 
     /** A feed that passes all calls on. */
@@ -51,7 +54,7 @@ public final class CatalogFeed implements CatalogRecorder {
         return isRecorded;
     }
 
-    /** The log is applied up to here. */
+    /** The log has been applied up to this index. */
     public void applied(long newIndex) {
         routeChanges.applied(newIndex);
         if (index > 0 && endpoint != null && endpoint.hasPeers()) {
@@ -80,7 +83,7 @@ public final class CatalogFeed implements CatalogRecorder {
         return index;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     RouteChanges routeChanges() {
         return routeChanges;
     }

@@ -35,7 +35,7 @@ final class CatalogFollower {
         this.applied = applied;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     Progress progress() {
         return progress;
     }

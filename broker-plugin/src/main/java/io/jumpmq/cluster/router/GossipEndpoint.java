@@ -85,7 +85,7 @@ final class GossipEndpoint implements GossipOutput {
         return socket;
     }
 
-    /** For reading. */
+    /** The gossip core, which callers may only read. */
     Gossip gossip() {
         return gossip;
     }
@@ -110,7 +110,7 @@ final class GossipEndpoint implements GossipOutput {
         setTimer();
     }
 
-    /** Tells the other members that this one stops. Not on a loop. */
+    /** Tells the other members that this one stops. It blocks, so do not call it on a loop. */
     void close() {
         CompletableFuture.runAsync(() -> gossip.leave(loop.nowMillis()), task -> loop.submit(Runnable::run, task))
                 .completeOnTimeout(null, LEAVE_MILLIS, TimeUnit.MILLISECONDS)
@@ -129,7 +129,7 @@ final class GossipEndpoint implements GossipOutput {
         if (!entries.publish(LOG_STREAM, entry.index(), mustBeFetched ? FETCH : payload, loop.nowMillis())) {
             skipTo(entry.index());
         }
-        if (isNode) { // Without the batching delay: the client that made the change may use a router next.
+        if (isNode) { // This skips the batching delay, because the client that made the change may use a router next.
             gossip.broadcast(loop.nowMillis());
         }
         setTimer();

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The UDP socket of gossip, on the catalog's loop. */
-@SuppressWarnings("FutureReturnValueIgnored") // A datagram that cannot be sent is a lost one.
+@SuppressWarnings("FutureReturnValueIgnored") // A datagram that cannot be sent counts as lost.
 final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final long RESOLVE_MILLIS = 10_000;
@@ -46,7 +46,10 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
         this.receiver = receiver;
     }
 
-    /** Waits for the socket, so not on a loop. Without one, routers still follow the catalog by their uplinks. */
+    /**
+     * Binds the socket. It blocks, so do not call it on a loop. Without a socket, routers still follow the catalog by
+     * their uplinks.
+     */
     void bind(RouterWiring wiring) {
         ChannelFuture bound = new Bootstrap()
                 .group(wiring.eventLoop())
@@ -112,7 +115,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
         }
     }
 
-    /** Not on a loop. */
+    /** It blocks, so do not call it on a loop. */
     void close() {
         Channel open = channel;
         if (open != null) {

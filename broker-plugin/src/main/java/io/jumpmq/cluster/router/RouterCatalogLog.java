@@ -88,7 +88,8 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     @Override
     public void lost() {
         lease = null;
-        // Not by the catalog: a node that stops deletes their queues before it closes its links.
+        // This does not wait for the catalog, because a node that stops deletes these queues before it closes its
+        // links.
         owners.forEach(owner -> Objects.requireNonNull(connections).close(owner, EXCLUSIVE_QUEUES_LOST));
         owners.clear();
     }

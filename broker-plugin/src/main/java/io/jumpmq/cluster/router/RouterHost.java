@@ -47,7 +47,7 @@ public final class RouterHost implements Routers, AutoCloseable {
     private final RouterListing listing;
     private final Map<Long, Heard> heard = new HashMap<>();
 
-    /** By the numbers of their leases. Any thread. */
+    /** The uplinks by the numbers of their leases. Any thread may read them. */
     private final Map<Long, UplinkHost> uplinks = new ConcurrentHashMap<>();
 
     private long lastLease;
@@ -190,7 +190,7 @@ public final class RouterHost implements Routers, AutoCloseable {
         return feed.routeChanges().of(exchange);
     }
 
-    /** Not on a loop. */
+    /** It blocks, so do not call it on a loop. */
     @Override
     public void close() {
         endpoint.close();

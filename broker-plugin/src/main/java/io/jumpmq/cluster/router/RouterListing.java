@@ -64,7 +64,7 @@ final class RouterListing {
         this.ownReports = ownReports;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     CompletableFuture<List<RouterState>> list() {
         long index = cluster.appliedIndex();
         List<CompletableFuture<List<Report>>> answers = cluster.members().stream()

@@ -165,7 +165,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         return log.firstConnection().thenRun(() -> loop.submit(Following::watch, started));
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     public Fitness fitness() {
         return new Fitness(following().uplink.fault(), log.isCutOff());
     }
@@ -239,7 +239,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         return new Publisher(broker.catalog(), routes, broker.counters().drops(), vhost, of, watcher);
     }
 
-    /** Tells the other members that this router stops. Not on a loop. */
+    /** Tells the other members that this router stops. It blocks, so do not call it on a loop. */
     @Override
     public void close() {
         Following started = following;

@@ -23,7 +23,7 @@ final class RouterRoutes implements RouteSource {
 
     private boolean isAsking;
 
-    /** @param loop the catalog's */
+    /** @param loop the catalog's loop */
     RouterRoutes(Loop loop, RouterCatalogLog log, Supplier<Progress> progress) {
         this.loop = loop;
         this.log = log;

@@ -103,12 +103,12 @@ final class Uplink {
         return cuts.fault();
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     String lastFailure() {
         return lastFailure;
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     boolean isCutOffAt(long nowMillis) {
         return nowMillis - syncedMillis > CUT_OFF_MILLIS;
     }

@@ -147,7 +147,7 @@ final class UplinkHost implements LaneHandler {
         }
     }
 
-    /** Any thread. */
+    /** Any thread may call it. */
     void closeSoon(String reason) {
         loop.submit(this::close, reason);
     }
