@@ -10,21 +10,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which pages of other origins may use the API from a browser. Those that are named may do what their users may, with a password
- * that the browser remembers. With {@code *} any page may read what it has a password of its own for, and change nothing: a
- * browser's password is not for whoever comes along.
+ * The CORS settings: which web pages of other origins may use the API from a browser. A page of a listed origin may do
+ * all that its user may, with the password that the browser remembers. With {@code *}, any page may read the API if it
+ * sends credentials itself, but it can neither change anything nor use the browser's remembered password.
  *
- * @param origins as {@code https://dashboard.example}, or {@code *}
- * @param maxAgeSeconds for so long a browser need not ask again
+ * @param origins origins such as {@code https://dashboard.example}, or {@code *}
+ * @param maxAgeSeconds how long a browser may cache the response to a preflight request
  */
 @PublicApi
 public record Cors(Set<String> origins, int maxAgeSeconds) {
-    /** No page of another origin may. */
+    /** Allows no other origin. */
     public static final Cors NONE = new Cors(Set.of(), 0);
 
     private static final String ANY = "*";
 
-    /** In a class of their own, so that a broker without HTTP listeners runs without Undertow. */
+    /** The header names. They have their own class so that a broker without HTTP listeners runs without Undertow. */
     private static final class Names {
         static final HttpString ALLOW_ORIGIN = new HttpString("Access-Control-Allow-Origin");
         static final HttpString ALLOW_CREDENTIALS = new HttpString("Access-Control-Allow-Credentials");
@@ -39,12 +39,15 @@ public record Cors(Set<String> origins, int maxAgeSeconds) {
         origins = Set.copyOf(origins);
     }
 
-    /** Whether pages of an origin may do what their users may. */
+    /** Whether the origin is listed by name, so that its pages may do all that their users may. */
     boolean trusts(@Nullable String origin) {
         return origin != null && !origin.equals(ANY) && origins.contains(origin);
     }
 
-    /** Tells the browser what the page may; whether the browser has asked nothing else, as it does before it sends a request. */
+    /**
+     * Adds the CORS headers to the response. Returns whether the request is a preflight, which needs no further
+     * handling.
+     */
     boolean tell(HttpServerExchange exchange) {
         HeaderMap asked = exchange.getRequestHeaders();
         HeaderMap told = exchange.getResponseHeaders();

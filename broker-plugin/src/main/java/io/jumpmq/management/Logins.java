@@ -23,19 +23,25 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Who asks: decided by a request's head alone, before anything else about it. */
+/** Authenticates HTTP requests by their headers alone, before any other processing. */
 final class Logins {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
 
-    /** With one of these a user may come in. */
+    /** A user needs one of these tags to use the API. */
     private static final Set<String> TAGS = Set.of(User.ADMINISTRATOR, "management", "monitoring", "policymaker");
 
-    /** On requests to a listener that accepts no users: the one bearer token that it accepts instead. */
+    /**
+     * Attached to requests on a listener that accepts no users. Its value is the only bearer token that the listener
+     * accepts.
+     */
     static final AttachmentKey<String> SECRET = AttachmentKey.create(String.class);
 
-    /** A token, because other nodes must accept it in forwarded requests although the catalog has no such user. */
+    /**
+     * The user of that listener. It is a token, because other nodes must accept it in forwarded requests although the
+     * catalog has no such user.
+     */
     private static final Principal LOCAL = new Token("(local)", Set.of(User.ADMINISTRATOR), List.of(), Long.MAX_VALUE);
 
     private final Authenticator authenticator;
@@ -49,7 +55,7 @@ final class Logins {
     /**
      * Begins to check a request's credentials. The result is complete at once, unless a token has to be verified.
      *
-     * @throws HttpError 401 when it has none
+     * @throws HttpError 401 if the request has no credentials
      */
     CompletableFuture<Authenticator.Outcome> attempt(HttpServerExchange exchange) {
         String header = exchange.getRequestHeaders().getFirst(Headers.AUTHORIZATION);
@@ -102,7 +108,10 @@ final class Logins {
         return new HttpError(401, "not_authorized", "Login failed");
     }
 
-    /** {@code user:password} in Base64 as a response of the mechanism PLAIN; what is no Base64 is nobody's. */
+    /**
+     * Converts {@code user:password} in Base64 to a SASL PLAIN response. Invalid Base64 gives an empty response, which
+     * fails to log in.
+     */
     private static byte[] plain(String base64) {
         String credentials;
         try {

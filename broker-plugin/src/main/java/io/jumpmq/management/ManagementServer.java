@@ -65,13 +65,13 @@ import org.xnio.channels.AcceptingChannel;
 /**
  * The HTTP server: the API below {@code /api}, the web pages everywhere else.
  *
- * <p>Users log in with each request (Basic or Bearer). There are no cookies, and what changes something is refused when a page of
- * another origin asks ({@link Origins}), so that no other site can use a browser's memory of a password.
+ * <p>Users log in with each request (Basic or Bearer). There are no cookies, and {@link Origins} refuses changes that a
+ * page of another origin requests, so that no other site can use the password that a browser remembers.
  */
 public final class ManagementServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
 
-    /** Requests that are carried out at a time, and those that wait for their turn: the processors are there for messages. */
+    /** Limits on running and waiting requests. They are low to leave the processors to messaging. */
     private static final int MAX_AT_ONCE = 4;
 
     private static final int MAX_PARTS_AT_ONCE = 2;
@@ -98,9 +98,9 @@ public final class ManagementServer implements AutoCloseable {
             "no-referrer");
 
     /**
-     * What is managed at this time, and by whom.
+     * The node that the server currently manages, with its logins and statistics.
      *
-     * @param stopped what is answered as long as the broker is stopped; null: it runs
+     * @param stopped the error to respond with while the broker is stopped; null while it runs
      */
     private record Site(
             Node node,
@@ -119,16 +119,19 @@ public final class ManagementServer implements AutoCloseable {
     private final HttpMemory workMemory = HttpMemory.forWork();
     private final RequestScheduler working = new RequestScheduler("jumpmq-management", MAX_AT_ONCE, MAX_WAITING);
 
-    /** Answers other nodes: it never asks them, so that nodes do not wait for each other in a circle. */
+    /**
+     * Runs the requests of other nodes. These never ask further nodes, so nodes cannot deadlock by waiting for each
+     * other.
+     */
     private final RequestScheduler parts = new RequestScheduler("jumpmq-parts", MAX_PARTS_AT_ONCE, MAX_WAITING);
 
     private final List<AcceptingChannel<? extends StreamConnection>> servers = new ArrayList<>();
 
     /**
-     * A server that does not listen yet.
+     * Creates a server that does not listen yet.
      *
-     * @param prefix what all its paths begin with; may be empty
-     * @param cors which pages of other origins may use it
+     * @param prefix the prefix of all its paths; may be empty
+     * @param cors which other origins may use it
      */
     public ManagementServer(
             HttpThreads threads, Node node, Authenticator authenticator, Control control, String prefix, Cors cors) {
@@ -161,9 +164,9 @@ public final class ManagementServer implements AutoCloseable {
     }
 
     /**
-     * The broker stops: nothing is left but to start it again.
+     * Switches to the few routes of a stopped broker, such as the one that starts it again.
      *
-     * @param node that only knows its users
+     * @param node a stand-in for the stopped node, which knows only its users
      */
     public void pause(Node node, Authenticator authenticator) {
         Broker stopping = site.node.broker();
@@ -179,7 +182,7 @@ public final class ManagementServer implements AutoCloseable {
                                 ? "this node has left its cluster: run 'jumpmq cluster join HOST:PORT --discard' to join as a new node"
                                 : "the broker is stopped: 'jumpmq ctl start_app' starts it")));
         try {
-            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // One may be under way.
+            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // Waits for a running sample.
         } catch (ExecutionException | TimeoutException e) {
             LOG.warn("Timed out waiting for the last statistics sample: {}", e.toString());
         } catch (InterruptedException e) {
@@ -195,15 +198,15 @@ public final class ManagementServer implements AutoCloseable {
     /**
      * Starts to listen at one more address.
      *
-     * @param tls null: plainly
+     * @param tls null for plain HTTP
      * @return the port
-     * @throws IOException when the address cannot be had
+     * @throws IOException if the address cannot be bound
      */
     public int listen(InetSocketAddress address, @Nullable Https tls) throws IOException {
         return listen(address, tls, exchange -> root.handleRequest(exchange));
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Sampling goes on whatever one sample throws.
+    @SuppressWarnings("FutureReturnValueIgnored") // sample() catches its own failures.
     private int listen(InetSocketAddress address, @Nullable Https tls, HttpHandler handler) throws IOException {
         AcceptingChannel<? extends StreamConnection> started = threads.listen(address, tls, memory, handler);
         if (servers.isEmpty()) {
@@ -228,7 +231,7 @@ public final class ManagementServer implements AutoCloseable {
                 its.statistics.sample(its.node.clock().nowMillis());
             }
         } catch (RuntimeException | OutOfMemoryError e) {
-            // Whatever it was: the executor would silently never call again.
+            // An escaping exception would silently cancel all later samples.
             LOG.warn("Failed to sample statistics; will retry: {}", e.toString());
         }
     }
@@ -241,7 +244,7 @@ public final class ManagementServer implements AutoCloseable {
         parts.stop();
     }
 
-    /** All that the API answers now. */
+    /** The routes that the API currently serves. */
     Routes routes() {
         return routes(site);
     }
@@ -286,7 +289,7 @@ public final class ManagementServer implements AutoCloseable {
                     return;
                 }
                 if (path.endsWith("/")) {
-                    // A list's path, not that of something without a name.
+                    // A trailing slash addresses the list, not an object with an empty name.
                     exchange.setRelativePath(path.substring(0, path.length() - 1));
                 }
                 api.handleRequest(exchange);
@@ -297,7 +300,10 @@ public final class ManagementServer implements AutoCloseable {
         };
     }
 
-    /** What tells people about the API and the tools, to whoever asks. Directories are named with and without a slash. */
+    /**
+     * Whether the path is in the API reference or the tools' page, which need no login. A directory's trailing slash is
+     * optional.
+     */
     private static boolean isHelp(String path) {
         return path.matches("/api(/(index\\.html)?)?|/cli(/.*)?");
     }
@@ -333,8 +339,8 @@ public final class ManagementServer implements AutoCloseable {
     }
 
     /**
-     * Lets in who has logged in, and decides nothing else before: who has not learns nothing, neither about a path nor whether a
-     * request makes sense, and not a byte of a body is waited for.
+     * Authenticates a request before anything else. A client that has not logged in learns neither whether a path
+     * exists nor whether its request is valid, and the server does not wait for its body.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The handler receives the failure too.
     private HttpHandler entrance(Logins logins, HttpHandler inside) {
@@ -360,7 +366,9 @@ public final class ManagementServer implements AutoCloseable {
         });
     }
 
-    /** Everything around an answer: what was sent, and which thread does it. */
+    /**
+     * Wraps a route in a handler that checks access, receives the body and chooses the thread that runs the request.
+     */
     private HttpHandler shell(Routes.Route route) {
         return exchange -> {
             if (!route.changes()) {
@@ -401,7 +409,7 @@ public final class ManagementServer implements AutoCloseable {
         void run() throws Exception;
     }
 
-    /** Does something; what goes wrong is the answer. */
+    /** Runs a step of a request, and sends any failure as an error response. */
     private static void answering(HttpServerExchange exchange, Step step) {
         try {
             step.run();
@@ -448,7 +456,7 @@ public final class ManagementServer implements AutoCloseable {
                 workMemory.reservation(user));
     }
 
-    /** Percent-decoding, strictly: what is no UTF-8 in the end is refused. */
+    /** Decodes percent-encoding, and refuses a result that is not valid UTF-8. */
     private static String decoded(String text, boolean plusIsSpace) {
         if (text.indexOf('%') < 0 && text.chars().allMatch(c -> c < 128 && c != '+')) {
             return text;
@@ -480,7 +488,11 @@ public final class ManagementServer implements AutoCloseable {
         return high << 4 | low;
     }
 
-    /** @throws HttpError 503 when there is no memory for it now */
+    /**
+     * Sends a response.
+     *
+     * @throws HttpError 503 if there is not enough memory to buffer it
+     */
     private static void send(HttpServerExchange exchange, Answer answer) {
         Audit.answered(exchange, answer.status(), "");
         answer.headers().forEach((name, value) -> exchange.getResponseHeaders().put(new HttpString(name), value));

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
-/** Virtual hosts and their limits, users, permissions. */
+/** The routes for virtual hosts and their limits, users, and permissions. */
 public final class AccessResources {
     private static final SecureRandom RANDOM = new SecureRandom();
     static final String MAX_CONNECTIONS = "max-connections";
@@ -45,7 +45,7 @@ public final class AccessResources {
     private final ScatterGather gathering;
     private final Statistics statistics;
 
-    /** Has a virtual host traced, or no more, on each node. */
+    /** Turns a virtual host's firehose tracing on or off, on every node. */
     private final Consumer<Call> trace;
 
     AccessResources(Node node, ScatterGather gathering, Statistics statistics) {
@@ -137,7 +137,7 @@ public final class AccessResources {
         return map;
     }
 
-    /** What RabbitMQ keeps about a virtual host in one place. */
+    /** The {@code metadata} field of a virtual host, as RabbitMQ has it. */
     public static Map<String, @Nullable Object> metadata(VirtualHost vhost) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("description", vhost.description());
@@ -152,9 +152,9 @@ public final class AccessResources {
     }
 
     /**
-     * What queues of a virtual host are unless they say it, from {@code default_queue_type}; empty: classic.
+     * Reads a virtual host's {@code default_queue_type}. An empty result means that none is set.
      *
-     * @throws HttpError when there are no such queues
+     * @throws HttpError if the type is not supported
      */
     public static String queueType(Fields fields) {
         String type =
@@ -262,7 +262,7 @@ public final class AccessResources {
         return Answer.done();
     }
 
-    /** A negative one is none. */
+    /** Reads a limit. A missing or negative value means no limit. */
     static OptionalInt limit(Fields fields, String name) {
         if (!fields.has(name)) {
             return OptionalInt.empty();
@@ -304,9 +304,9 @@ public final class AccessResources {
     }
 
     /**
-     * The command that makes a user as described.
+     * The command that creates or updates a user from these fields.
      *
-     * @throws HttpError when password or tags are missing or make no sense
+     * @throws HttpError if the password or the tags are missing or invalid
      */
     public static Command.PutUser command(String name, Fields fields) {
         if (!fields.has("tags")) {
@@ -348,7 +348,7 @@ public final class AccessResources {
         }
     }
 
-    /** From an array, or a text with commas, as older exports have it. */
+    /** Reads tags from an array, or from a comma-separated string as in older exports. */
     public static Set<String> tags(@Nullable JsonNode node) {
         Set<String> tags = new LinkedHashSet<>();
         if (node == null || node.isNull()) {

@@ -15,8 +15,8 @@ public final class ApiRoutes {
     /**
      * Adds the routes of a running broker.
      *
-     * @param parts serves the requests of other nodes
-     * @param memory for those requests
+     * @param parts runs the requests of other nodes
+     * @param memory the memory budget for those requests
      */
     public static void addRunning(
             Routes routes,

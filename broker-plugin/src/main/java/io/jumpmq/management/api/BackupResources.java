@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /backups}: lets an administrator read a consistent copy of this node's data directory, part by part. One at a time. */
+/**
+ * {@code /backups}: lets an administrator read a consistent copy of this node's data directory in parts. Only one
+ * backup can be open at a time.
+ */
 final class BackupResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 

@@ -31,8 +31,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /bindings}, from all sides. A binding is known by its two ends and its {@code properties_key}, which tells key
- * and arguments apart.
+ * {@code /bindings}, and the lists of bindings below exchanges and queues. A binding is identified by its source, its
+ * destination and its {@code properties_key}, which stands for its routing key and arguments.
  */
 public final class BindingResources {
     /** How a properties_key may appear in a path, in order of precedence. */
@@ -89,7 +89,7 @@ public final class BindingResources {
                 .and(binding -> binding.source().equals(source));
     }
 
-    /** All that fit, those among them that every queue has to the default exchange. */
+    /** The bindings that match, including each queue's implicit binding to the default exchange. */
     private List<Change.BindingAdded> bindings(List<VirtualHost> vhosts, Predicate<Change.BindingAdded> which) {
         return Call.await(node.broker().commands().look(catalog -> {
             List<Change.BindingAdded> all = new ArrayList<>();
@@ -199,7 +199,7 @@ public final class BindingResources {
         return map;
     }
 
-    /** As in definitions. */
+    /** A binding in the format of a definitions file. */
     public static Map<String, @Nullable Object> definition(Change.BindingAdded binding) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("source", binding.source());

@@ -23,8 +23,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Grow, shrink and rebalance: one change for each of many quorum queues. A queue whose change is refused fails no other. The answer is
- * RabbitMQ's, without a body, unless a change was refused or {@code ?report=true} asks for the result of each.
+ * Grow, shrink and rebalance, which each make one change to many quorum queues. A refusal for one queue does not affect
+ * the others. As in RabbitMQ, the response has no body, unless a change was refused or {@code ?report=true} asks for
+ * each queue's result.
  */
 final class BulkReplicaResources {
     private static final String ON_NODE = "/queues/quorum/replicas/on/{node}";
@@ -88,7 +89,7 @@ final class BulkReplicaResources {
             if (successor != null) {
                 leads.add(new LeaderBalance.Lead<>(queue, successor, List.of()));
             } else if (preferred != null && candidates.contains(preferred)) {
-                // It would return there later, and upset the balance.
+                // The queue would return to its preferred leader later, and upset the balance.
                 plan.put(queue, preferred);
                 leads.add(new LeaderBalance.Lead<>(queue, preferred, candidates));
             } else {
@@ -129,7 +130,7 @@ final class BulkReplicaResources {
             answers.forEach((queue, answer) -> report.add(row(queue, result(answer))));
         }
         if (call.asks("report") || !report.stream().allMatch(row -> OK.equals(row.get("result")))) {
-            call.awaitAll(); // So that the queues' documents, which their leaders supply, agree with the report.
+            call.awaitAll(); // Makes the queues' documents, which their leaders supply, agree with the report.
             return Answer.of(report);
         }
         call.awaitAllIfAsked();

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the listeners whose certificates will not be valid much longer, or are not valid yet. */
+/** Finds the listeners whose certificates expire soon, or are not valid yet. */
 final class CertificateExpiration {
     private static final long SECONDS_PER_DAY = Duration.ofDays(1).toSeconds();
     private static final long SECONDS_PER_YEAR = 365 * SECONDS_PER_DAY;
@@ -29,12 +29,12 @@ final class CertificateExpiration {
     private final BigInteger seconds;
 
     /**
-     * A search.
+     * Prepares a search for certificates that expire within a period.
      *
-     * @param node whose listeners they are
-     * @param within a whole number, as the request has it
+     * @param node the name of the listeners' node
+     * @param within the number of units, as text from the request
      * @param unit days, weeks, months (twelve of which are 365 days) or years
-     * @throws HttpError when one of both is none
+     * @throws HttpError if the number or the unit is invalid
      */
     CertificateExpiration(String node, String within, String unit, Instant now) {
         this.node = node;
@@ -57,7 +57,7 @@ final class CertificateExpiration {
         };
     }
 
-    /** Those listeners, in the fields of RabbitMQ's document, each with when which of its files expires. */
+    /** The affected listeners in RabbitMQ's format, each with the expiry times of its certificates. */
     List<Map<String, @Nullable Object>> among(List<Node.Listener> listeners) {
         List<Map<String, @Nullable Object>> found = new ArrayList<>();
         for (Node.Listener listener : listeners) {

@@ -12,11 +12,11 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes of a cluster as documents. */
+/** Builds the JSON documents that describe a cluster's nodes. */
 final class ClusterDocuments {
     private ClusterDocuments() {}
 
-    /** How a member stands, as the node knows that is asked. */
+    /** A member's state, as the responding node sees it. */
     static Map<String, @Nullable Object> member(MemberState state) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("name", state.member().name());
@@ -39,9 +39,9 @@ final class ClusterDocuments {
     }
 
     /**
-     * The member that people call so.
+     * The member with this name.
      *
-     * @throws HttpError if there is none
+     * @throws HttpError 404 if there is none
      */
     static MemberState named(Cluster cluster, String name) {
         return cluster.members().stream()
@@ -63,7 +63,7 @@ final class ClusterDocuments {
         return map;
     }
 
-    /** The names of those that cannot be reached now. */
+    /** The names of the members that are currently unreachable. */
     static List<String> unreachable(Cluster cluster) {
         return cluster.members().stream()
                 .filter(member -> !member.isReachable())
@@ -75,7 +75,7 @@ final class ClusterDocuments {
         return Map.of("messages", lag.messages(), "bytes", lag.bytes(), "milliseconds", lag.millis());
     }
 
-    /** In RabbitMQ's fields, and with what is on its way. */
+    /** This node's links to other nodes, with RabbitMQ's fields and the amount of data in flight. */
     static List<Map<String, Object>> links(Node node) {
         Cluster cluster = node.cluster();
         return cluster.members().stream()

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /cluster}: who belongs together, who leads, and who is to go. */
+/** {@code /cluster}: shows the cluster's members and leader, and removes members. */
 final class ClusterResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 

@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Adds up what several nodes have counted. */
+/** Adds up the statistics that several nodes report for the same object. */
 final class ClusterTotals {
-    /** When a sample was taken: not to be added. */
+    /** The time of a sample, which must not be summed. */
     private static final String TIMESTAMP = "timestamp";
 
-    /** What of a document is counted, by each node for itself. */
+    /** The fields that each node counts separately, and that must therefore be combined. */
     private static final Set<String> COUNTED = Set.of(
             "message_stats",
             "messages",
@@ -28,7 +28,7 @@ final class ClusterTotals {
 
     private ClusterTotals() {}
 
-    /** The first node's document that there is, with what all have counted. */
+    /** The first available node's document, with the counted fields summed over all nodes. */
     static Map<String, @Nullable Object> ofDocuments(List<ScatterGather.Part> parts) {
         Map<String, @Nullable Object> sum = new LinkedHashMap<>();
         for (ScatterGather.Part part : parts) {
@@ -49,7 +49,7 @@ final class ClusterTotals {
         });
     }
 
-    /** As {@link #ofDocuments}, for each thing of a list; {@code key} names the fields that tell things apart. */
+    /** As {@link #ofDocuments}, for each item of a list. {@code key} names the fields that identify an item. */
     static ScatterGather.Part ofThings(List<ScatterGather.Part> parts, List<String> key) {
         List<ScatterGather.Part> told =
                 parts.stream().filter(part -> part.document() != null).toList();
@@ -75,8 +75,8 @@ final class ClusterTotals {
     }
 
     /**
-     * Two documents as one: numbers are added, also those within; samples one by one, from the newest on. Of what has no sum, the first
-     * document's counts.
+     * Merges two values. Numbers are added, also inside objects, and lists of samples are added pairwise from the
+     * newest on. For any other value, the first one wins.
      */
     static @Nullable Object of(@Nullable Object a, @Nullable Object b) {
         if (a == null || b == null) {

@@ -27,7 +27,10 @@ import java.util.function.Predicate;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /connections}, {@code /channels}, {@code /consumers}. Users without the monitoring tag see their own only. */
+/**
+ * {@code /connections}, {@code /channels} and {@code /consumers}. A user without the monitoring tag sees only that
+ * user's own.
+ */
 final class ConnectionResources {
     private static final String NAME = "name";
     private static final String TAG = "consumer_tag";
@@ -42,7 +45,7 @@ final class ConnectionResources {
         this.statistics = statistics;
     }
 
-    /** A channel and the connection that it is one of. */
+    /** A channel with its connection. */
     private record Channel(ConnectionInfo connection, ChannelInfo channel) {
         String name() {
             return connection.name() + " (" + channel.number() + ")";
@@ -128,7 +131,10 @@ final class ConnectionResources {
                 item -> connection(item, ranges));
     }
 
-    /** What one looks for something by: names of its own, and what its client calls itself. */
+    /**
+     * The names that a list's filter matches: the object's own names, and the connection name that the client has
+     * given.
+     */
     private static List<String> names(ConnectionInfo connection, String... own) {
         List<String> names = new ArrayList<>(List.of(own));
         if (connection.clientName() != null) {
@@ -166,7 +172,7 @@ final class ConnectionResources {
                 item -> channel(item, ranges));
     }
 
-    /** As RabbitMQ tells of AMQP 1.0; other protocols have none. */
+    /** The sessions of an AMQP 1.0 connection, in RabbitMQ's format. Other protocols have none. */
     private static List<Map<String, @Nullable Object>> sessions(ConnectionInfo connection) {
         List<Map<String, @Nullable Object>> sessions = new ArrayList<>();
         for (ChannelInfo session :
@@ -266,7 +272,7 @@ final class ConnectionResources {
         return Answer.done();
     }
 
-    /** Its client is told why, as far as a reply text has room. */
+    /** Closes the matching connections. Each client receives the reason, cut to the length of a reply text. */
     private void shutDown(Predicate<ConnectionInfo> which, Call call) {
         String given = call.header("X-Reason");
         String reason = given == null ? "Closed via management plugin" : given;

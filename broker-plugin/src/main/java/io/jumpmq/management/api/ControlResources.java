@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 
-/** {@code /ctl}: what the command line does with a node as a whole. For administrators; also while the broker is stopped. */
+/**
+ * {@code /ctl}: the command line's operations on a whole node. They are for administrators, and some also work while
+ * the broker is stopped.
+ */
 final class ControlResources {
     private final Control control;
     private final Node node;
@@ -21,7 +24,7 @@ final class ControlResources {
         this.node = node;
     }
 
-    /** What can be asked of a broker that runs. */
+    /** Adds the routes of a running broker. */
     void addTo(Routes routes) {
         routes.get("/ctl/environment", call -> {
                     call.requireAdministrator();
@@ -37,7 +40,7 @@ final class ControlResources {
         addAlways(routes, true);
     }
 
-    /** What can be asked of one that is stopped. */
+    /** Adds the routes of a stopped broker. */
     void addStoppedTo(Routes routes) {
         routes.get("/whoami", OverviewResources::whoami);
         addAlways(routes, false);

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What the catalog holds, in the fields of RabbitMQ's documents; listings and definitions share them. */
+/** Converts the catalog's objects to RabbitMQ's JSON documents, for listings and for definitions. */
 public final class Documents {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSxxx").withZone(ZoneOffset.UTC);
@@ -32,7 +32,7 @@ public final class Documents {
 
     private Documents() {}
 
-    /** A time in milliseconds since 1970, for people. */
+    /** Formats epoch milliseconds as an ISO 8601 time in UTC. */
     static String time(long millis) {
         return TIME.format(Instant.ofEpochMilli(millis));
     }
@@ -82,7 +82,7 @@ public final class Documents {
         return map;
     }
 
-    /** Adds the field {@code ignored_settings} if there are any, and returns the document. */
+    /** Adds the field {@code ignored_settings} if any setting is ignored, and returns the document. */
     static Map<String, @Nullable Object> ignored(Map<String, @Nullable Object> document, List<IgnoredSetting> ignored) {
         if (!ignored.isEmpty()) {
             document.put(
@@ -99,7 +99,7 @@ public final class Documents {
         return map;
     }
 
-    /** Adds the field {@code policy_conflicts} if there are any, and returns the document. */
+    /** Adds the field {@code policy_conflicts} if there are conflicts, and returns the document. */
     static Map<String, @Nullable Object> conflicts(
             Map<String, @Nullable Object> document, List<PolicyConflict> conflicts) {
         if (!conflicts.isEmpty()) {
@@ -132,7 +132,7 @@ public final class Documents {
         return map;
     }
 
-    /** A queue's policies, their keys that are in effect, and the keys and arguments that are not. */
+    /** Adds a queue's policies, the policy keys that are in effect, and the keys and arguments that are ignored. */
     static void policies(Map<String, @Nullable Object> document, QueueRecord queue) {
         EffectivePolicy policy = queue.policy();
         List<IgnoredSetting> ignored = IgnoredSettings.of(queue);

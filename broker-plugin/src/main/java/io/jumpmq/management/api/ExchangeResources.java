@@ -32,9 +32,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /exchanges}: what there is, declaring, deleting, publishing. */
+/** {@code /exchanges}: lists, declares and deletes exchanges, and publishes to them. */
 final class ExchangeResources {
-    /** What the exchange without a name is called in paths. */
+    /** The name of the default exchange in paths. */
     static final String DEFAULT = Authorization.DEFAULT_EXCHANGE;
 
     private final Node node;
@@ -69,7 +69,7 @@ final class ExchangeResources {
                 .postLarge("/exchanges/{vhost}/{name}/publish", ExchangeResources::requireWritable, this::publish);
     }
 
-    /** The name of an exchange in a path. */
+    /** The exchange that a name in a path stands for. */
     static String named(String name) {
         return name.equals(DEFAULT) ? VirtualHost.DEFAULT_EXCHANGE : name;
     }
@@ -166,7 +166,7 @@ final class ExchangeResources {
         requireWritable(call, named(call.at("name")));
     }
 
-    /** Lets the user publish to an exchange of the path's virtual host. */
+    /** Refuses a user who may not publish to this exchange of the path's virtual host. */
     static void requireWritable(Call call, String name) {
         call.authorization(call.vhost()).requireExchange(Operation.WRITE, name);
     }
@@ -178,7 +178,7 @@ final class ExchangeResources {
         fields.require("properties", "routing_key", "payload", "payload_encoding");
         ExchangeRecord exchange = vhost.exchange(name);
         if (exchange == null) {
-            // The path is right, what it names is not: RabbitMQ tells what its channel has told it.
+            // RabbitMQ responds with 400 here, and quotes the error of its internal channel.
             throw HttpError.badRequest("404 NOT_FOUND - no exchange '" + name + "' in vhost '" + vhost.name() + "'");
         }
         Authorization.requirePublishable(exchange);

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code /feature-flags}: tools look there for what a RabbitMQ can do, and enable all before an upgrade. Here nothing has to be
- * enabled: what there is, is on.
+ * {@code /feature-flags}: tools read them to learn what a RabbitMQ supports, and enable them all before an upgrade. In
+ * JumpMQ, every listed flag is always enabled.
  */
 final class FeatureFlagResources {
     private static final String ENABLED = "enabled";

@@ -37,7 +37,7 @@ final class ForwardedUser {
         }
     }
 
-    /** Null: this node's catalog has no such user yet. */
+    /** Reads the user of a forwarded request. Returns null if this node's catalog does not have that user yet. */
     static @Nullable Principal read(Fields question, Catalog catalog) {
         JsonNode token = question.node().get(TOKEN);
         if (token == null) {

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /global-parameters}: the cluster's name, and whatever somebody wants to be kept. */
+/** {@code /global-parameters}: the cluster's name, and any other values that users store. */
 public final class GlobalParameterResources {
     private final Node node;
 
@@ -42,7 +42,7 @@ public final class GlobalParameterResources {
                 .delete(one, this::delete);
     }
 
-    /** As in definitions. */
+    /** The global parameters in the format of a definitions file. */
     public static List<Map<String, @Nullable Object>> documents(Catalog catalog) {
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
         new TreeMap<>(catalog.globalParameters()).forEach((name, value) -> all.add(document(name, Json.node(value))));
@@ -66,9 +66,9 @@ public final class GlobalParameterResources {
     }
 
     /**
-     * The command that keeps a value.
+     * The command that stores a global parameter.
      *
-     * @throws HttpError when the cluster cannot be called so
+     * @throws HttpError if it sets the cluster's name to anything but a non-empty string
      */
     public static Command command(String name, JsonNode value) {
         if (name.equals(Node.CLUSTER_NAME)) {

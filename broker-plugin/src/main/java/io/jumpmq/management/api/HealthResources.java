@@ -34,8 +34,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks for probes: 200 when all is well, 503 and the reason when not. They wait for nothing, and for no other request, but for
- * the one that publishes.
+ * The health checks: 200 if the check passes, otherwise 503 with the reason. They neither block nor wait behind other
+ * requests, except for the aliveness test, which publishes a message.
  */
 final class HealthResources {
     private static final String ALIVENESS = "aliveness-test";
@@ -125,7 +125,7 @@ final class HealthResources {
         return describe(node.name(), node.broker().backpressure().alarms());
     }
 
-    /** As far as this one has heard: a probe does not wait for others. */
+    /** The alarms of all nodes, as last reported to this node: a probe does not wait for other nodes. */
     private List<Map<String, String>> ofAllNodes() {
         List<Map<String, String>> all = new ArrayList<>(ofThisNode());
         Map<NodeId, Load> others = node.broker().clusterLoad().others();
@@ -151,7 +151,7 @@ final class HealthResources {
         return Answer.unhealthy(map);
     }
 
-    /** RabbitMQ has no such check: it does not know. */
+    /** Fails if a stored message is damaged. RabbitMQ has no such check. */
     private Answer damagedMessages() {
         List<DamagedMessage> damaged = node.broker().store().damaged();
         if (damaged.isEmpty()) {
@@ -254,7 +254,10 @@ final class HealthResources {
         };
     }
 
-    /** Declares a queue, publishes to it and fetches from it, as RabbitMQ's does; the queue stays. */
+    /**
+     * Declares a queue, publishes to it and fetches from it, as RabbitMQ's aliveness test does. The queue is not
+     * deleted.
+     */
     private Answer aliveness(Call call) {
         VirtualHost vhost = call.vhost();
         call.require(vhost, Permission.Operation.CONFIGURE, "queue", ALIVENESS);

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /queues/VHOST/NAME/home}: on which node a queue's messages are, and how far those have come that move. */
+/** {@code /queues/VHOST/NAME/home}: moves a queue to another node. This class also reports the progress of moves. */
 final class HomeResources {
     private static final int MAX_SHOWN = 100;
 
@@ -68,7 +68,7 @@ final class HomeResources {
                 Map<Object, @Nullable Object> map = new LinkedHashMap<>();
                 map.put("vhost", queue.get("vhost"));
                 map.put("name", queue.get("name"));
-                map.put("to", queue.get("node")); // An earlier release names the target only there.
+                map.put("to", queue.get("node")); // A node of an earlier release reports the target only in this field.
                 map.putAll(move);
                 moves.add(map);
             }
@@ -76,7 +76,7 @@ final class HomeResources {
         return moves;
     }
 
-    /** What people call a member. */
+    /** The name of the cluster member with this id. */
     static String name(Node node, NodeId id) {
         return node.cluster().members().stream()
                 .filter(state -> state.member().id().equals(id))

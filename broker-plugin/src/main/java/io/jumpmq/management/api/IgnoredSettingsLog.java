@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns once of each setting that has no effect: an argument once for its object, and a policy key once for its
- * policy. A displaced policy is reported once for each pair. Automatic acknowledgement on an elastic queue counts too, because it defeats the order of keys. Any thread.
+ * Warns once about each setting that has no effect: an argument once for its object, and a policy key once for its
+ * policy. A displaced policy is reported once for each pair of policies. Automatic acknowledgement on an elastic queue
+ * is reported too, because it defeats the order of keys. Thread-safe.
  */
 public final class IgnoredSettingsLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -43,7 +44,7 @@ public final class IgnoredSettingsLog implements BrokerListener {
         this.catalog = catalog;
     }
 
-    /** Checks a broker's policies, exchanges and queues, and follows it from now on. */
+    /** Checks a broker's existing policies, exchanges and queues, and listens for later changes. */
     public static void follow(Broker broker) {
         IgnoredSettingsLog log = new IgnoredSettingsLog(broker.catalog());
         broker.listen(log);

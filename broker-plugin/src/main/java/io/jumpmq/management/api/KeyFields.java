@@ -22,7 +22,7 @@ final class KeyFields {
 
     private KeyFields() {}
 
-    /** Reads it from a query or a body. */
+    /** Reads the key from a query or a body. */
     static Optional<byte[]> read(Function<String, @Nullable String> fields) {
         String hex = fields.apply("hex");
         if (hex == null) {
@@ -47,7 +47,10 @@ final class KeyFields {
                 : null;
     }
 
-    /** A body with at most a key and these fields. If a misspelt one were ignored, a request could do too much. */
+    /**
+     * Parses a body that may have only a key and these other fields. If a misspelt field were ignored, the request
+     * could do more than intended.
+     */
     static Fields body(Call call, String... others) {
         List<String> known =
                 Stream.concat(Stream.of("key", "hex"), Stream.of(others)).toList();

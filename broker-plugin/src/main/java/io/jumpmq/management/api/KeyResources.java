@@ -126,7 +126,7 @@ final class KeyResources {
                     0);
             vhost.routeOrDrop(exchange, letter.message(), routing);
         }
-        return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce(); // That waits for a target.
+        return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce(); // At-least-once dead lettering waits for a target.
     }
 
     private void carryOut(QueueRecord queue, Action action, byte[] key, long position) {
@@ -135,7 +135,7 @@ final class KeyResources {
                 queue);
     }
 
-    /** Throws the error for any other outcome. */
+    /** Throws the matching HTTP error unless the outcome is {@code DONE}. */
     static void requireDone(Outcome outcome, QueueRecord queue) {
         String problem = switch (outcome) {
             case DONE -> null;

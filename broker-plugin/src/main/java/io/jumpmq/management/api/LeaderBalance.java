@@ -6,7 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Chooses leaders so that no queue could go to a node that leads at least two fewer than its present one. */
+/**
+ * Balances the leaders of queues, until no queue could move to a node that leads at least two queues fewer than its
+ * present leader.
+ */
 final class LeaderBalance {
     private LeaderBalance() {}
 

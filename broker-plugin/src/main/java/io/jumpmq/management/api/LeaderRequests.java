@@ -31,7 +31,7 @@ final class LeaderRequests {
     private final Node node;
     private final ScatterGather gathering;
 
-    /** Sends a request to a queue, from that queue's own loop. */
+    /** Sends a request to a queue. It is called on that queue's own event loop. */
     interface Request<R> {
         void send(QueueLeader leader, Loop loop, Receiver<QueueReply<R>> reply);
     }

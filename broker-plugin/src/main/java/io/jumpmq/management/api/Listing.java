@@ -22,29 +22,32 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists as RabbitMQ gives them: {@code page}, {@code page_size}, {@code name} with {@code use_regex}, {@code sort} with
- * {@code sort_reverse}, {@code columns}. Only what is on the page is made into a document, unless the order depends on
- * what is in the others.
+ * Implements RabbitMQ's list parameters: {@code page}, {@code page_size}, {@code name} with {@code use_regex}, {@code
+ * sort} with {@code sort_reverse}, and {@code columns}. Documents are built only for the items on the requested page,
+ * unless sorting needs the fields of all items.
  */
 final class Listing {
     private static final int DEFAULT_PAGE_SIZE = 100;
     private static final int LARGEST_PAGE = 500;
 
-    /** More than there is of anything. */
+    /** A page size that is larger than any list. */
     private static final int ALL = 1 << 30;
 
-    /** In the question of another node, whose page may be any of this list. */
+    /** Marks a request from another node, which may exceed the largest page size. */
     private static final String PART = "part";
 
     private static final long BYTES_PER_FIELD = 64;
     private static final int FIELDS_PER_QUEUE = 64;
 
-    /** Of {@code sort} and {@code columns}, which are evaluated for each item. */
+    /** The length limits of {@code sort} and {@code columns}, which are evaluated for each item. */
     private static final int MAX_SORT_CHARACTERS = 255;
 
     private static final int MAX_COLUMNS_CHARACTERS = 4_096;
 
-    /** The processor time for a regular expression. {@link NamePattern} limits only the work for one name. */
+    /**
+     * The limit on CPU time for filtering a list by a regular expression. {@link NamePattern} limits only the work for
+     * one name.
+     */
     private static final long MAX_FILTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private Listing() {}
@@ -58,9 +61,9 @@ final class Listing {
     }
 
     /**
-     * The list that a call asks for.
+     * Filters, sorts and pages a list as the request asks.
      *
-     * @param name what {@code name} filters by, and the order without {@code sort}
+     * @param name the text that the parameter {@code name} filters by, and the default sort key
      */
     static <T> Answer of(
             Call call, List<T> all, Function<T, String> name, Function<T, Map<String, @Nullable Object>> document) {
@@ -68,10 +71,10 @@ final class Listing {
     }
 
     /**
-     * The list that a call asks for.
+     * Filters, sorts and pages a list as the request asks.
      *
-     * @param order without {@code sort}
-     * @param name what {@code name} filters by
+     * @param order the order if the request has no {@code sort}
+     * @param name the text that the parameter {@code name} filters by
      */
     static <T> Answer of(
             Call call,
@@ -83,9 +86,9 @@ final class Listing {
     }
 
     /**
-     * As {@link #of(Call, List, Function, Function)}, of what has several names.
+     * As {@link #of(Call, List, Function, Function)}, for items that have several names.
      *
-     * @param names one of them has to fit {@code name}
+     * @param names an item's names, of which one must match the parameter {@code name}
      */
     static <T> Answer found(
             Call call,
@@ -120,7 +123,9 @@ final class Listing {
         return count;
     }
 
-    /** As {@link #of(Call, List, Comparator, Function, Function)}, of queues, whose documents are built together. */
+    /**
+     * As {@link #of(Call, List, Comparator, Function, Function)}, for queues, whose documents are built in one batch.
+     */
     static <T> Answer together(
             Call call,
             List<T> all,
@@ -166,9 +171,12 @@ final class Listing {
         return paging.answer(columns(call, paging.of(sorted)), filtered.size(), all.size());
     }
 
-    // Lists that several nodes have parts of.
+    // Lists that are merged from several nodes.
 
-    /** What a node is asked for its part of the list that a call asks for: all that could be on the page. */
+    /**
+     * The request to send to each node for its part of a list. It asks for all items up to the end of the requested
+     * page.
+     */
     static Call ofPart(Call call) {
         Paging paging = paging(call);
         Map<String, @Nullable String> other = new LinkedHashMap<>();
@@ -181,7 +189,7 @@ final class Listing {
         return call.asking(other);
     }
 
-    /** What a node is asked for all that the filter of a call lets through, on one page. */
+    /** The request to send to each node for all items that pass the filter, on one page. */
     static Call ofWhole(Call call) {
         Map<String, @Nullable String> other = new LinkedHashMap<>();
         other.put("columns", null);
@@ -193,9 +201,9 @@ final class Listing {
     }
 
     /**
-     * The list that a call asks for, of its parts.
+     * Merges the nodes' parts into the requested list.
      *
-     * @param order the fields that it is in the order of without {@code sort}
+     * @param order the fields to sort by if the request has no {@code sort}
      */
     static Answer merged(Call call, List<ScatterGather.Part> parts, List<String> order) {
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
@@ -229,19 +237,19 @@ final class Listing {
         return page.get(field) instanceof Number number ? number.intValue() : 0;
     }
 
-    /** A document; empty: there is none. */
-    @SuppressWarnings("unchecked") // As JSON's objects are.
+    /** Casts a document to a map; null gives an empty map. */
+    @SuppressWarnings("unchecked") // JSON objects are such maps.
     static Map<String, @Nullable Object> map(@Nullable Object document) {
         return document == null ? Map.of() : (Map<String, @Nullable Object>) document;
     }
 
-    /** A list of documents; empty: there is none. */
-    @SuppressWarnings("unchecked") // JSON's objects are such maps.
+    /** Casts a list of documents; null gives an empty list. */
+    @SuppressWarnings("unchecked") // JSON objects are such maps.
     static List<Map<String, @Nullable Object>> maps(@Nullable Object list) {
         return list == null ? List.of() : (List<Map<String, @Nullable Object>>) list;
     }
 
-    /** A document cut to the columns that a call asks for. */
+    /** Responds with one document, reduced to the requested {@code columns}. */
     static Answer of(Call call, Map<String, @Nullable Object> document) {
         return Answer.of(columns(call, List.of(document)).get(0));
     }
@@ -274,7 +282,7 @@ final class Listing {
         return text -> text.toLowerCase(Locale.ROOT).contains(part);
     }
 
-    /** A field, or one within another: {@code message_stats.publish_details.rate}. */
+    /** The value of a field, which may be nested, such as {@code message_stats.publish_details.rate}. */
     private static @Nullable Object at(Map<?, ?> document, String path) {
         Object value = document;
         for (String step : path.split("\\.", -1)) {
@@ -283,7 +291,7 @@ final class Listing {
         return value;
     }
 
-    /** What is not there comes first; numbers by size, all else by its text. */
+    /** Missing values sort first. Numbers are compared by value, and everything else as text. */
     private static int compare(@Nullable Object a, @Nullable Object b) {
         if (a == null || b == null) {
             return a == null ? (b == null ? 0 : -1) : 1;
@@ -318,7 +326,7 @@ final class Listing {
         return some;
     }
 
-    @SuppressWarnings("unchecked") // Only maps of this kind are ever put there.
+    @SuppressWarnings("unchecked") // Only this method puts maps there.
     private static Map<String, @Nullable Object> inner(Map<String, @Nullable Object> into, String name) {
         return (Map<String, @Nullable Object>)
                 into.compute(name, (unused, there) -> there instanceof Map ? there : new LinkedHashMap<>());
@@ -338,15 +346,15 @@ final class Listing {
                 return paging;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported below.
         }
         throw HttpError.badRequest("Pagination parameters are invalid");
     }
 
     /**
-     * Which part is wanted.
+     * The requested page.
      *
-     * @param page from 1 on; 0: all, as a plain array
+     * @param page its number, starting at 1; 0 means all items, as a plain array
      */
     private record Paging(int page, int size) {
         <T> List<T> of(List<T> all) {

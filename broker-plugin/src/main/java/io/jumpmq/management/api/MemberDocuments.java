@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** An elastic queue's members and buckets as documents. */
+/** Builds the JSON documents of an elastic queue's members and buckets. */
 final class MemberDocuments {
     private static final int MAX_HAND_OVERS = 100;
     private static final int LONGEST_LINES = 10;
@@ -95,7 +95,7 @@ final class MemberDocuments {
         return map;
     }
 
-    /** Null until a message was counted. */
+    /** A member's share of the recent messages; null until a message has been counted. */
     private static @Nullable Double loadOf(String id, Map<String, Double> loads) {
         return loads.isEmpty() ? null : loads.getOrDefault(id, 0.0);
     }
@@ -190,7 +190,7 @@ final class MemberDocuments {
         return Weights.valueOf(Weights.unscaled(scaledWeight, scale));
     }
 
-    /** 0 for a member that is not present. */
+    /** A member's weight; 0 if it is not present. */
     private static int weight(Assignment assignment, String id) {
         Assignment.Member member = assignment.member(id);
         return member != null && member.present() ? member.weight() : 0;

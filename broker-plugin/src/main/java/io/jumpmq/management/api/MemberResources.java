@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /queues/VHOST/NAME/members}: the members of an elastic queue. The node that leads the queue answers the questions. */
+/**
+ * {@code /queues/VHOST/NAME/members}: the members of an elastic queue. The node that leads the queue answers the read
+ * requests.
+ */
 public final class MemberResources {
     private static final String MEMBERS = "/queues/{vhost}/{name}/members";
 
@@ -114,7 +117,10 @@ public final class MemberResources {
         return ids;
     }
 
-    /** As for a ring's weights, which need read access to the source of the messages and write access to their destinations. */
+    /**
+     * Checks the same permissions as for a ring's weights: read access to the source of the messages, and write access
+     * to their destinations.
+     */
     private static void requireChangeable(Call call) {
         VirtualHost vhost = call.vhost();
         call.require(vhost, Operation.READ, "queue", call.at("name"));

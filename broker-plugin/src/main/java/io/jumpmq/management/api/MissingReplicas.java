@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Recognises queues and policies that ask for replicas which they will not get. They are accepted with a warning. */
+/** Recognises queues and policies that ask for replicas that they will not get. They are accepted with a warning. */
 public final class MissingReplicas {
     private static final String TARGET_SIZE = "x-quorum-target-group-size";
     private static final String INITIAL_SIZE = "x-quorum-initial-group-size";
@@ -23,9 +23,9 @@ public final class MissingReplicas {
     }
 
     /**
-     * The warning for a queue.
+     * The warning for a queue, if it needs one.
      *
-     * @param nodes how many the cluster has
+     * @param nodes the number of nodes in the cluster
      */
     public static Optional<String> of(FieldTable arguments, int nodes) {
         if (arguments.has("x-ha-policy")) {
@@ -35,7 +35,7 @@ public final class MissingReplicas {
                 .or(() -> tooMany(INITIAL_SIZE, arguments.get(INITIAL_SIZE), nodes));
     }
 
-    /** The warning for a policy. */
+    /** The warning for a policy, if it needs one. */
     public static Optional<String> of(Policy policy, int nodes) {
         Map<String, Object> definition = policy.definition();
         Object mode = definition.get("ha-mode");

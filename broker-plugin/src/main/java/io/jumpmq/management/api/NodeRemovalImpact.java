@@ -19,12 +19,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What removing a node costs: the queues that have no other replica, their bindings and shares of rings, and replicas of others. */
+/**
+ * What removing a node would lose: the queues that have no other replica, with their bindings and shares of rings, and
+ * one replica of other queues.
+ */
 record NodeRemovalImpact(NodeId home) {
-    /** So many queues are told by their names. */
+    /** The most queues that are listed by name. */
     private static final int MAX_SHOWN = 1_000;
 
-    /** On the catalog's loop. */
+    /** Computes the report. Call it on the catalog's loop. */
     Map<String, Object> in(Catalog catalog) {
         List<Map<String, Object>> queues = new ArrayList<>();
         List<Map<String, Object>> rings = new ArrayList<>();
@@ -56,7 +59,7 @@ record NodeRemovalImpact(NodeId home) {
         return catalog.vhosts().stream().flatMap(vhost -> vhost.queues().stream());
     }
 
-    /** The queues that stay, although only this node has some of their messages. */
+    /** The queues that survive the removal but lose messages, because only this node has some of them. */
     Stream<QueueRecord> incomplete(Catalog catalog) {
         return all(catalog).filter(this::losesMessages);
     }

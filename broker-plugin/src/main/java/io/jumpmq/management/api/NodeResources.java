@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What RabbitMQ's API has no paths for: alarms with their numbers, a node's settings, the end of its log. */
+/**
+ * The node routes that RabbitMQ's API lacks: alarms with their values and limits, a node's settings, and its last log
+ * lines.
+ */
 public final class NodeResources {
     private final Node node;
     private final ScatterGather gathering;
@@ -27,13 +30,13 @@ public final class NodeResources {
     }
 
     void addTo(Routes routes) {
-        // For every user: who publishes wants to know why it waits.
+        // Every user may read the alarms, since they explain why publishers are blocked.
         routes.get("/alarms", gathering.list("/alarms", call -> Answer.of(alarms()), "node", "resource"))
                 .get("/nodes/{name}/settings", ofNode("/nodes/{name}/settings", this::settings))
                 .get("/nodes/{name}/log", ofNode("/nodes/{name}/log", () -> Map.of("lines", control.recentLog())));
     }
 
-    /** What administrators may know of the node that the path names. */
+    /** A route for administrators that returns a document of the node named in the path. */
     private Function<Call, Answer> ofNode(String path, Supplier<Object> document) {
         return gathering.named(path, call -> {
             call.requireAdministrator();
@@ -54,17 +57,17 @@ public final class NodeResources {
         return all;
     }
 
-    /** As RabbitMQ names it. */
+    /** RabbitMQ's name for an alarm's resource. */
     public static String resource(Congestion alarm) {
         return alarm == Congestion.MEMORY ? "memory" : "disk";
     }
 
-    /** What an alarm looks at, in bytes: how much is taken of the memory, or free on the disk. */
+    /** The value that an alarm watches, in bytes: the memory in use, or the free disk space. */
     public static long value(Node node, Congestion alarm) {
         return alarm == Congestion.MEMORY ? node.memory().heldBytes() : node.diskFree();
     }
 
-    /** Where it begins, in bytes. */
+    /** The alarm's threshold, in bytes. */
     public static long limit(Node node, Congestion alarm) {
         return alarm == Congestion.MEMORY
                 ? node.memory().limitBytes()

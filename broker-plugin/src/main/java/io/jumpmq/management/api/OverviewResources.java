@@ -27,7 +27,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /overview}, {@code /nodes} and the small ones beside them. */
+/** {@code /overview}, {@code /nodes}, and small routes such as {@code /whoami}. */
 final class OverviewResources {
     private static final int MAX_STUCK_QUEUES = 5;
 
@@ -84,7 +84,7 @@ final class OverviewResources {
                 call.user() instanceof User));
     }
 
-    /** What monitors may know of the node that the path names. */
+    /** A route for monitoring users that returns a document of the node named in the path. */
     private Function<Call, Answer> ofNode(String path, Function<Call, Object> document) {
         return gathering.named(path, call -> {
             call.requireMonitor();
@@ -97,7 +97,7 @@ final class OverviewResources {
         return Listing.of(call, List.of(node), Node::name, unused -> node(call));
     }
 
-    /** All members, also those that do not answer: as RabbitMQ lists them, without figures. */
+    /** Lists all members. As in RabbitMQ, those that do not respond appear without statistics. */
     private Answer withTheAbsent(Call call, List<ScatterGather.Part> parts) {
         return Listing.merged(
                 call,
@@ -116,7 +116,7 @@ final class OverviewResources {
         return List.of(map);
     }
 
-    /** What this node tells, with what all have counted. */
+    /** This node's overview, with the statistics of all nodes added up. */
     private Answer together(Call call, List<ScatterGather.Part> parts) {
         Map<String, @Nullable Object> whole = new LinkedHashMap<>();
         for (ScatterGather.Part part : parts) {
@@ -147,7 +147,7 @@ final class OverviewResources {
             }
         }
         Map<String, @Nullable Object> objects = new LinkedHashMap<>(Listing.map(whole.get("object_totals")));
-        objects.putAll(inCatalog(call)); // Which all nodes have.
+        objects.putAll(inCatalog(call)); // Every node has these objects, so they are not summed.
         whole.put("object_totals", objects);
         whole.put(
                 "unanswered_nodes",
@@ -158,7 +158,7 @@ final class OverviewResources {
         return Listing.of(call, whole);
     }
 
-    /** From the settings, since only a cluster's catalog has tags. */
+    /** This node's tags. They come from the settings, since only a cluster's catalog has tags. */
     private Map<String, String> nodeTags() {
         String prefix = "node_tags.";
         Map<String, String> tags = new TreeMap<>();
@@ -232,7 +232,7 @@ final class OverviewResources {
                 .toList();
     }
 
-    /** As many as the user may see. */
+    /** Counts the objects that the user may see. */
     private Map<String, Object> objects(Call call) {
         int connections = 0;
         int channels = 0;

@@ -22,9 +22,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Shows a message without delivering it, so that neither its place nor its delivery count changes. */
+/** Shows a message without delivering it, so that neither its position nor its delivery count changes. */
 final class PeekResources {
-    /** All earlier messages are read to find one. */
+    /** The position is limited, because finding a message reads all earlier ones. */
     private static final int MAX_POSITION = KeyOperations.MAX_SEARCHED;
 
     private static final int MAX_PAYLOAD_BYTES = 50_000;
@@ -68,7 +68,7 @@ final class PeekResources {
         }
     }
 
-    /** No document if the queue has fewer messages. */
+    /** The response has no document if the queue has no message at the requested position. */
     private Answer peekHere(Call call, QueueRecord queue) {
         return messages(queue)
                 .skip(position(call.at("position")) - 1L)

@@ -6,11 +6,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The plugins of a node, those of RabbitMQ's that JumpMQ has built in among them: tools ask for these by name. */
+/**
+ * Lists a node's plugins. The list includes the RabbitMQ plugins that JumpMQ has built in, because tools look for them
+ * by name.
+ */
 final class PluginDocuments {
     private PluginDocuments() {}
 
-    /** Each as a document, the loaded ones in their order behind those built in. */
+    /** One document for each plugin: first the built-in ones, then the loaded ones in their order. */
     static List<Map<String, Object>> all(Node node) {
         List<Map<String, Object>> all = new ArrayList<>();
         all.add(builtIn(node, "rabbitmq_consistent_hash_exchange", List.of("x-consistent-hash")));

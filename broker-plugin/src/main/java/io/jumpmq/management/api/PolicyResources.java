@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /policies} and {@code /operator-policies}. */
 public final class PolicyResources {
-    /** With {@code ha-mode: nodes} a list of node names. A policy holds it as one text, which every release can store and replicate. */
+    /**
+     * With {@code ha-mode: nodes}, this key is a list of node names. A policy holds it as one string, which every
+     * release can store and replicate.
+     */
     private static final String MIRRORS = "ha-params";
 
     private record InVhost(String vhost, Policy policy, List<PolicyConflict> conflicts) {}
@@ -108,9 +111,9 @@ public final class PolicyResources {
     }
 
     /**
-     * The command that makes a policy as described.
+     * The command that sets a policy from these fields.
      *
-     * @throws HttpError when it makes no sense
+     * @throws HttpError if they are invalid
      */
     public static Command.SetPolicy command(String vhost, String name, Fields fields, boolean operator) {
         fields.require("pattern", "definition");
@@ -136,7 +139,7 @@ public final class PolicyResources {
         }
     }
 
-    /** A policy's definition as it was given. */
+    /** A policy's definition in the form in which the user gave it. */
     static Map<String, Object> shown(Map<String, Object> definition) {
         if (!"nodes".equals(definition.get("ha-mode")) || !(definition.get(MIRRORS) instanceof String names)) {
             return definition;

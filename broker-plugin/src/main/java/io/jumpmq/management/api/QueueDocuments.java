@@ -27,7 +27,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Queues as operators see them, with their figures: each is told by the node that runs it. */
+/** Builds the JSON documents of queues, with their statistics. The node that runs a queue supplies its document. */
 final class QueueDocuments {
     private static final String DOCUMENTS = "queues";
 
@@ -46,7 +46,10 @@ final class QueueDocuments {
         gathering.part(DOCUMENTS, call -> Answer.of(here(call, asked(call))));
     }
 
-    /** In the order given. Of those whose nodes do not answer there is what the catalog knows, and that they are down. */
+    /**
+     * The queues' documents, in the given order. A queue whose node does not respond is shown as down, with only the
+     * catalog's fields.
+     */
     List<Map<String, @Nullable Object>> of(Call call, List<QueueRecord> queues) {
         Map<NodeId, Call> questions = new HashMap<>();
         queues.stream()
@@ -75,7 +78,10 @@ final class QueueDocuments {
                 .toList();
     }
 
-    /** Adds what only this node knows of a queue elsewhere, and what a node of an earlier release leaves out. */
+    /**
+     * Completes the document of a queue on another node. It adds what only this node knows, and the fields that a node
+     * of an earlier release omits.
+     */
     private Map<String, @Nullable Object> completed(
             QueueRecord queue, Map<String, @Nullable Object> document, ReplicaHealth health) {
         if (node.broker().queues().runs(queue)) {
@@ -97,7 +103,7 @@ final class QueueDocuments {
         return List.of(queue.vhost(), queue.name());
     }
 
-    /** Those that another node asks for. */
+    /** The queues that another node's request names, as far as this node runs them. */
     private List<QueueRecord> asked(Call call) {
         List<QueueRecord> queues = new ArrayList<>();
         for (JsonNode name : call.json().node().path(DOCUMENTS)) {
@@ -120,7 +126,7 @@ final class QueueDocuments {
                 .toList();
     }
 
-    /** The consumers of the queue that a call is about, on whatever nodes they are connected. */
+    /** The consumers of the request's queue, from all nodes. */
     @Nullable Object consumers(Call call) {
         return consumers.apply(call.withoutQuery()).document();
     }
@@ -207,7 +213,7 @@ final class QueueDocuments {
                 queue.settings().deliveryLimit().orElse(node.broker().queues().defaultDeliveryLimit());
         if (limit < Integer.MAX_VALUE) {
             map.put("delivery_limit", limit);
-        } else if (!node.settings().reportsRabbitMq3()) { // NServiceBus refuses a version 3 that reports this.
+        } else if (!node.settings().reportsRabbitMq3()) { // NServiceBus refuses a RabbitMQ 3 that reports this.
             map.put("delivery_limit", "unlimited");
         }
     }

@@ -39,16 +39,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /queues}: what there is, declaring, deleting, purging, fetching. */
+/** {@code /queues}: lists, declares, deletes and purges queues, and fetches and moves their messages. */
 final class QueueResources {
     private static final int SETTLING_SECONDS = 5;
 
-    /** As JSON they may take six times as much, which {@link HttpMemory} has room for. */
+    /**
+     * The most bytes that one request fetches. As JSON they can grow sixfold, which still fits into {@link HttpMemory}.
+     */
     private static final long MAX_FETCHED_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
     private static final int MAX_FETCHED = 10_000;
 
-    /** At a time: whoever asks does not wait for long, and asks again. */
+    /** The most messages that one request moves. It keeps requests short; the client repeats them for more. */
     private static final int MAX_MOVED = 1_000;
 
     private final QueueDocuments documents;
@@ -84,7 +86,9 @@ final class QueueResources {
                         QueueResources::act);
     }
 
-    /** Every list has all details. A virtual host named "detailed" keeps this path for its own queues. */
+    /**
+     * Every list already has all details. If a virtual host is named "detailed", this path lists its queues instead.
+     */
     private Answer listDetailed(Call call) {
         List<VirtualHost> all = call.visibleVhosts();
         List<VirtualHost> named =
@@ -143,7 +147,10 @@ final class QueueResources {
                 .isEmpty());
     }
 
-    /** A queue to do something with. One that is exclusive to a connection is nobody else's, not even an administrator's. */
+    /**
+     * The path's queue, if the user may perform the operation on it. Not even an administrator may use a connection's
+     * exclusive queue.
+     */
     private static QueueRecord queue(Call call, VirtualHost vhost, Operation operation) {
         call.require(vhost, operation, "queue", call.at("name"));
         QueueRecord queue = vhost.queue(call.at("name"));
@@ -205,7 +212,7 @@ final class QueueResources {
             throw HttpError.badRequest("truncate must be a number of bytes, not " + truncate);
         }
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
-        // An explicit reject counts as in RabbitMQ where the queue keeps RabbitMQ's counting.
+        // An explicit reject counts as a failed delivery only if the queue counts deliveries as RabbitMQ does.
         Settlement settlement =
                 asked == Settlement.REQUEUE && queue.settings().isolatesFailures() ? Settlement.RELEASE : asked;
         CompletableFuture<OperatorChannel.Held> fetching = channel.hold(
@@ -217,8 +224,10 @@ final class QueueResources {
                 into));
     }
 
-    /** Messages are settled only when the answer has them: if that fails, they go back. */
-    @SuppressWarnings("FutureReturnValueIgnored") // Nobody waits for those that go back.
+    /**
+     * Writes the messages to the response, and only then settles them. If the writing fails, they return to the queue.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // Nothing waits for the returned messages.
     private static void hand(
             CompletableFuture<OperatorChannel.Held> fetching,
             Settlement how,
@@ -232,7 +241,8 @@ final class QueueResources {
             fetching.thenAccept(late -> late.settle(Settlement.RELEASE));
             throw e;
         }
-        // Whether or not the queue says so in time, they may be gone: an error would lose them.
+        // Respond even if the queue does not confirm in time: the messages may be gone already, and an error would lose
+        // them.
         held.settle(how)
                 .orTimeout(SETTLING_SECONDS, TimeUnit.SECONDS)
                 .handle((done, failure) -> how)
@@ -274,7 +284,7 @@ final class QueueResources {
         return Answer.of(map);
     }
 
-    /** Why the user may not publish this there. */
+    /** Why the user's topic permissions forbid publishing this message to the exchange; null if they allow it. */
     private static @Nullable String objection(Call call, ExchangeRecord exchange, Message message) {
         try {
             call.authorization(call.vhost()).requireTopics(exchange, message);
@@ -309,7 +319,7 @@ final class QueueResources {
         }
     }
 
-    /** Only those that are set. */
+    /** The message properties that are set. */
     private static Object properties(MessageProperties properties) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("type", properties.type());
@@ -326,6 +336,6 @@ final class QueueResources {
         map.put("content_encoding", properties.contentEncoding());
         map.put("content_type", properties.contentType());
         map.values().removeIf(value -> value == null);
-        return map.isEmpty() ? List.of() : map; // As RabbitMQ writes an empty one.
+        return map.isEmpty() ? List.of() : map; // RabbitMQ writes an empty object as [].
     }
 }

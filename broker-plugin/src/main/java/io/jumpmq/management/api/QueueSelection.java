@@ -17,7 +17,7 @@ import java.util.regex.PatternSyntaxException;
 final class QueueSelection {
     private QueueSelection() {}
 
-    /** The queue of the path. */
+    /** The queue named in the path. */
     static QueueRecord named(Call call) {
         QueueRecord queue = call.visibleVhost().queue(call.at("name"));
         if (queue == null) {
@@ -27,13 +27,13 @@ final class QueueSelection {
         return queue;
     }
 
-    /** Refuses a user who could not consume from the queue of the path. */
+    /** Refuses a user who may not consume from the queue named in the path. */
     static void requireReadable(Call call) {
         call.require(call.vhost(), Permission.Operation.READ, "queue", call.at("name"));
         named(call).requireAccess(call.operator());
     }
 
-    /** The quorum queues that pass a test, by virtual host and name. */
+    /** The quorum queues that pass a test, sorted by virtual host and name. */
     static List<QueueRecord> quorumQueues(Collection<VirtualHost> vhosts, Predicate<QueueRecord> test) {
         return ReplicaHealth.quorumQueues(vhosts)
                 .filter(test)

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** The health checks of the catalog's quorum and of quorum queues. They judge all queues, and name those that the user may see. */
+/**
+ * The health checks of the catalog's quorum and of quorum queues. They check all queues, but name only those that the
+ * user may see.
+ */
 final class QuorumChecks {
     private static final String LEADERS = "/health/checks/quorum-queues-without-elected-leaders";
     private static final int MAX_SHOWN = 1_000;

@@ -87,7 +87,7 @@ final class RedriveBatch {
 
     Map<String, @Nullable Object> run() {
         Browsed page = leaders.browse(source, Math.max(0, cursor.number("next", 0)));
-        long end = Math.min(page.end(), cursor.number("end", Long.MAX_VALUE)); // Messages that die again come after it.
+        long end = Math.min(page.end(), cursor.number("end", Long.MAX_VALUE)); // Messages that are dead-lettered again come after this position.
         long deadline = node.clock().nowMillis() + MAX_MILLIS;
         next = page.next();
         for (LogListener.Stored stored : page.messages()) {
@@ -104,7 +104,7 @@ final class RedriveBatch {
             throw new LeaderRequests.LeaderChanging(source);
         }
         QueueReply<Long> safe = leaders.send(source, QueueLeader::checkpoint).get();
-        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // A hand-over makes the removals safe itself.
+        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // A hand-over replicates the removals itself.
             safe.orThrow(source);
         }
         Map<String, Integer> leftByReason = new TreeMap<>();

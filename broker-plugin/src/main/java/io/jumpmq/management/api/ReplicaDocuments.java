@@ -37,7 +37,10 @@ final class ReplicaDocuments {
         status.followers(queue).forEach(follower -> followers.put(follower.node(), follower));
     }
 
-    /** All of them are of one version of the replica set, so a finished hand-over never shows the former leader. */
+    /**
+     * Adds the fields. All come from one version of the replica set, so a finished hand-over never shows the former
+     * leader.
+     */
     void addTo(Map<String, @Nullable Object> map) {
         String leader = health.name(set.leader().node());
         map.put("node", leader);

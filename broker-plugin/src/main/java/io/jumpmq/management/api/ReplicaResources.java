@@ -44,7 +44,10 @@ final class ReplicaResources {
                 .post(QUEUE + "/force-leader", Call::requireAdministrator, this::force);
     }
 
-    /** In RabbitMQ's columns as far as they have a meaning here, and ours in their style. */
+    /**
+     * Each replica's status, in those of RabbitMQ's columns that apply to JumpMQ and in further columns of the same
+     * style.
+     */
     private Answer status(Call call) {
         QueueRecord queue = QueueSelection.named(call);
         if (!queue.settings().quorum()) {
@@ -84,7 +87,7 @@ final class ReplicaResources {
         return Answer.done();
     }
 
-    /** Every replica is promoted once it is in sync. */
+    /** Accepts only {@code promotable} and {@code voter}, because every replica is promoted once it is in sync. */
     static void requireMembership(Fields body) {
         String membership = body.text("membership", "promotable");
         if (!membership.equals("promotable") && !membership.equals("voter")) {

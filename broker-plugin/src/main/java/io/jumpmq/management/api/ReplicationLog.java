@@ -18,12 +18,12 @@ public final class ReplicationLog implements BrokerListener {
     private long minuteEndNanos = System.nanoTime();
     private int logged;
 
-    /** For the queues that this node leads. */
+    /** Creates the log for the queues that this node leads. */
     public ReplicationLog(Node node) {
         this.node = node;
     }
 
-    /** Follows a command that was carried out. Any thread. */
+    /** Checks a command that a request has carried out. Thread-safe. */
     static void carriedOut(Call call, Command command) {
         if (command instanceof Command.SetPolicy set) {
             MissingReplicas.of(set.policy(), call.cluster().members().size())

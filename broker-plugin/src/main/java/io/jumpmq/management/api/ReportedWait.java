@@ -14,13 +14,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues that wait for another to drain, after a change of an ordered ring.
+ * The queues that wait for another queue to settle its older messages, after a change of an ordered ring.
  *
- * @param waiting their names, in order
- * @param isChained whether the draining queue itself waits for an earlier change
+ * @param waiting the names of the waiting queues, sorted
+ * @param isChained whether the awaited queue itself waits for an earlier change
  */
 public record ReportedWait(RingWait ringWait, List<String> waiting, boolean isChained) {
-    /** Those of a virtual host by exchange, the oldest first. */
+    /** A virtual host's waits by exchange, the oldest first. */
     public static Map<String, List<ReportedWait>> byExchange(VirtualHost vhost) {
         RingWaits ringWaits = vhost.ringWaits();
         return ringWaits.all().stream()
@@ -47,7 +47,7 @@ public record ReportedWait(RingWait ringWait, List<String> waiting, boolean isCh
                 .toList();
     }
 
-    /** Names in a queue's document the rings whose changes it waits for, if there are any. */
+    /** Adds to a queue's document the rings whose changes it waits for, if there are any. */
     static void addRings(Map<String, @Nullable Object> document, Broker broker, QueueRecord queue) {
         List<String> rings = Stream.ofNullable(broker.catalog().vhost(queue.vhost()))
                 .flatMap(vhost -> vhost.ringWaits().awaitedBy(queue.id()).stream())
@@ -59,7 +59,9 @@ public record ReportedWait(RingWait ringWait, List<String> waiting, boolean isCh
         }
     }
 
-    /** At most so many messages are still to be settled. Empty unless this node leads the draining queue. */
+    /**
+     * An upper bound on the messages that the awaited queue must still settle. Empty unless this node leads that queue.
+     */
     public OptionalLong messages(Broker broker, VirtualHost vhost) {
         QueueRecord queue = vhost.ringWaits().queue(ringWait.queueId());
         QueueLeader leader =

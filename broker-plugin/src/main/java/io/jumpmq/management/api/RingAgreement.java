@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What one ring is on every node, and whether that is the same. */
+/** Compares the state of one ring on all nodes. */
 final class RingAgreement {
     private static final String EPOCH = "epoch";
     private static final String DIGEST = "digest";
     private static final String INDEX = "applied_index";
 
-    /** Each is worse than the one before. */
+    /** The result of the comparison, from best to worst. */
     private enum Verdict {
         SAME,
         /** A node has not applied the last changes yet. */
@@ -67,7 +67,7 @@ final class RingAgreement {
         return byEpoch.size() > 1 ? verdict.or(Verdict.BEHIND) : verdict;
     }
 
-    /** Whether another node has something else at the same place. */
+    /** Records a node's value at a position, and returns whether another node has reported a different value there. */
     private static boolean differs(
             Map<@Nullable Object, @Nullable Object> seen, @Nullable Object place, @Nullable Object value) {
         Object other = seen.putIfAbsent(String.valueOf(place), value);

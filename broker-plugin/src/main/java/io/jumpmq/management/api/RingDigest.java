@@ -12,15 +12,15 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** All rings of a node in one digest: nodes that route every key alike have the same. Any thread. */
+/** One digest of all rings of a node. Nodes that route every key alike have the same digest. Thread-safe. */
 final class RingDigest {
-    /** To read a large ring takes a while, and most are as they were the last time. */
+    /** The digests from the last call. Hashing a large ring is slow, and most rings do not change between calls. */
     private IdentityHashMap<RingState<RingMember>, Long> known = new IdentityHashMap<>();
 
     synchronized Map<String, Object> of(Catalog catalog) {
         IdentityHashMap<RingState<RingMember>, Long> digests = new IdentityHashMap<>();
         int count = 0;
-        long sum = 0; // Does not depend on the order of exchanges.
+        long sum = 0; // A sum does not depend on the order of exchanges.
         for (VirtualHost vhost : catalog.vhosts()) {
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 if (exchange.router() instanceof ConsistentHashRouter router) {

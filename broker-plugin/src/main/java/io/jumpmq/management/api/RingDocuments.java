@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Rings as documents: to look at, and as files ({@code docs/ring-file.md}). */
+/** Converts rings to JSON documents for the API, and to and from ring files ({@code docs/ring-file.md}). */
 public final class RingDocuments {
     private static final int FILE_VERSION = 1;
     private static final String EXCHANGE = "exchange";
@@ -39,7 +39,7 @@ public final class RingDocuments {
         return state.bucketCount() == 0 ? 0 : (double) weight / state.bucketCount();
     }
 
-    /** A destination's two fields. */
+    /** The fields with a destination's name and type. */
     static Map<String, @Nullable Object> destination(RingMember member) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("destination", Documents.name(member.destination()));
@@ -47,7 +47,7 @@ public final class RingDocuments {
         return map;
     }
 
-    /** The whole array, as runs of indexes into the destinations. */
+    /** The whole bucket array, run-length encoded as pairs of a destination's index and a length. */
     static List<int[]> runs(RingState<RingMember> state) {
         Map<RingMember, Integer> index = new LinkedHashMap<>();
         state.weights().keySet().forEach(member -> index.put(member, index.size()));
@@ -56,7 +56,7 @@ public final class RingDocuments {
         return runs;
     }
 
-    /** What tells one state from another. */
+    /** The fields that identify a ring's state: epoch, digest and bucket count. */
     static Map<String, @Nullable Object> head(RingState<RingMember> state) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("epoch", state.epoch());
@@ -65,7 +65,7 @@ public final class RingDocuments {
         return map;
     }
 
-    /** A change: which commands it takes, which share of keys moves from whom to whom. */
+    /** Describes a change: its commands, and the shares of keys that move between destinations. */
     static Map<String, @Nullable Object> change(RingChange<RingMember> change, RingReachability reachability) {
         RingState<RingMember> before = change.before();
         RingState<RingMember> after = change.after();
@@ -127,7 +127,7 @@ public final class RingDocuments {
         return map;
     }
 
-    /** A state as a command can restore it. */
+    /** A ring's state in the form that the restore command takes. */
     public static Command.RingArray array(RingState<RingMember> state) {
         List<Command.Weight> runs = new ArrayList<>();
         state.forEachRun((member, length) -> runs.add(new Command.Weight(
@@ -138,7 +138,7 @@ public final class RingDocuments {
     /**
      * Reads the fields of a ring file.
      *
-     * @throws HttpError when they are none
+     * @throws HttpError if they are not a valid ring file
      */
     public static Command.RingArray array(Fields fields) {
         fields.require("version", "algorithm", "epoch", "digest", "buckets");

@@ -72,7 +72,7 @@ final class RingDrainResources {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
         RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
-        List<String> unused = call.awaitAll(); // A node that is still behind says so in its part.
+        List<String> unused = call.awaitAll(); // A node that is still behind reports that in its response.
         byte[] request = Json.write(Map.of(
                 "epoch",
                 change.after().epoch(),
@@ -111,7 +111,7 @@ final class RingDrainResources {
         return queues;
     }
 
-    /** This node's mark by queue. It leaves out a queue that does not answer. */
+    /** This node's marks by queue. A queue that does not answer is left out. */
     private Answer ownMarks(Call call) {
         Fields request = call.json();
         long epoch = Call.await(node.broker()
@@ -196,7 +196,7 @@ final class RingDrainResources {
         return ((Number) Objects.requireNonNull(document.get(field))).longValue();
     }
 
-    /** The remainders of the queues that this node leads, by queue. */
+    /** The older messages that remain in each queue that this node leads. */
     private Answer ownRemainders(Call call) {
         VirtualHost vhost = call.visibleVhost();
         Map<String, CompletableFuture<Map<String, Long>>> asked = new LinkedHashMap<>();

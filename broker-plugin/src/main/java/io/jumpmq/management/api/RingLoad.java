@@ -22,7 +22,6 @@ public record RingLoad(Verdict verdict, int busiest, double share, double ratio)
     /** An excess below this many standard deviations may be chance. */
     private static final double MIN_DEVIATIONS = 4;
 
-    /** The result. */
     public enum Verdict {
         EVEN,
         UNEVEN,
@@ -34,7 +33,7 @@ public record RingLoad(Verdict verdict, int busiest, double share, double ratio)
         }
     }
 
-    /** From the message count and the weight of each destination. */
+    /** Judges the load from the message count and the weight of each destination. */
     public static RingLoad of(long[] messages, int[] weights) {
         double total = Arrays.stream(messages).sum();
         double buckets = Arrays.stream(weights).asLongStream().sum();

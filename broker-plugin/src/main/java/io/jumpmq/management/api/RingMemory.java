@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reserves the memory for a question about a ring. A small request can describe millions of buckets or flows. */
+/** Reserves the memory for a request about a ring. A small request can describe millions of buckets or flows. */
 final class RingMemory {
     /** A reference in the new ring, and one in the index that changes it. */
     private static final long BYTES_PER_BUCKET = 8;
@@ -22,7 +22,7 @@ final class RingMemory {
 
     private RingMemory() {}
 
-    /** For the ring that these weights would make. */
+    /** Reserves memory for the ring that these weights would produce. */
     static void reservePlan(Call call, RingState<RingMember> ring, List<Command.Weight> weights) {
         Map<List<String>, Integer> present = new HashMap<>();
         ring.weights()
@@ -36,7 +36,7 @@ final class RingMemory {
             after += more;
             added += Math.max(0, more);
         }
-        if (after <= Ring.MAX_BUCKETS) { // A larger ring is refused before it is built, with its own reason.
+        if (after <= Ring.MAX_BUCKETS) { // A larger ring is refused with its own error before it is built.
             reserveBuckets(call, ring.bucketCount() + added);
         }
     }
@@ -45,7 +45,10 @@ final class RingMemory {
         call.memory().add(BYTES_PER_BUCKET * buckets);
     }
 
-    /** Keys flow between each owner of the buckets that only the larger ring has, and each destination of the other. */
+    /**
+     * Reserves memory for a change's flows. Keys flow between each owner of the buckets that only the larger ring has
+     * and each destination of the smaller ring.
+     */
     static void reserveFlows(Call call, RingChange<RingMember> change) {
         boolean grows = change.after().bucketCount() > change.before().bucketCount();
         RingState<RingMember> smaller = grows ? change.before() : change.after();
@@ -57,7 +60,7 @@ final class RingMemory {
         call.memory().add(BYTES_PER_FLOW * owners.size() * smaller.weights().size());
     }
 
-    /** For a document that lists the ring's buckets. */
+    /** Reserves memory for a document that lists the ring's buckets. */
     static void reserveRuns(Call call, RingState<RingMember> ring) {
         ring.forEachRun((member, length) -> call.memory().add(BYTES_PER_RUN));
     }

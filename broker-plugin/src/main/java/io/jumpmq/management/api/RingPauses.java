@@ -48,7 +48,7 @@ final class RingPauses {
     private static final String CONSENT = "ignore_pauses";
     private static final int MAX_LISTED = 1_000;
 
-    /** In a node's part, the elastic queues for which it has listed all paused keys. */
+    /** The field of a node's response that names the elastic queues for which it has listed all paused keys. */
     private static final String ANSWERED = "answered";
 
     /** A queue that has not answered after this time counts as down. */
@@ -67,7 +67,9 @@ final class RingPauses {
         this.parts = gathering.each("paused keys of a ring", this::ownKeys);
     }
 
-    /** All that the reachable nodes have, those left behind first. They still need {@link #hide}. */
+    /**
+     * The paused keys on all reachable nodes, starting with those left behind. Call {@link #hide} before showing them.
+     */
     List<Map<String, @Nullable Object>> all(Call call) {
         return survey(call).keys;
     }
@@ -123,7 +125,7 @@ final class RingPauses {
         }
         keys.sort(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))));
         if (!node.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            return new Survey(keys, List.of()); // An older node never answers.
+            return new Survey(keys, List.of()); // An older node never reports this.
         }
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
@@ -134,7 +136,7 @@ final class RingPauses {
                         .toList());
     }
 
-    /** The fields of a ring's document. */
+    /** The fields of a ring's document that list its paused keys. */
     Map<String, @Nullable Object> document(Call call) {
         List<Map<String, @Nullable Object>> all = all(call);
         List<Map<String, @Nullable Object>> listed =
@@ -146,7 +148,9 @@ final class RingPauses {
         return map;
     }
 
-    /** A key needs read permission on its queue, and so does its hash, by which a guess could be checked. */
+    /**
+     * Hides the keys of queues that the user may not read. It hides their hashes too, since a hash can confirm a guess.
+     */
     static void hide(Call call, List<Map<String, @Nullable Object>> keys) {
         for (Map<String, @Nullable Object> key : keys) {
             if (!call.authorization(call.visibleVhost()).allows(Operation.READ, String.valueOf(key.get("queue")))) {
@@ -189,7 +193,10 @@ final class RingPauses {
         }
     }
 
-    /** Null if the command will be refused, which then gives its own reason. */
+    /**
+     * Computes the ring change that a command would make. Returns null if the command will be refused; carrying it out
+     * then reports why.
+     */
     private @Nullable RingChange<RingMember> rehearse(VirtualHost vhost, String exchange, Command command) {
         return Call.await(node.broker().commands().look(catalog -> {
                     try {
@@ -208,12 +215,15 @@ final class RingPauses {
                 .orElse(null);
     }
 
-    /** The path of a binding calls it the source. */
+    /** The ring's exchange, which the path of a binding calls the source. */
     private static String exchangeOf(Call call) {
         return call.at(call.path().containsKey("source") ? "source" : "exchange");
     }
 
-    /** Those of the queues that this node leads, if the ring routes them there or did so before one of its last changes. */
+    /**
+     * The paused keys of the queues that this node leads, if the ring routes them there or did so before one of its
+     * last changes.
+     */
     private Answer ownKeys(Call call) {
         VirtualHost vhost = call.visibleVhost();
         ExchangeRecord exchange = vhost.exchange(exchangeOf(call));
@@ -230,7 +240,7 @@ final class RingPauses {
         return Answer.of(Map.of(FIELD, all, ANSWERED, answered));
     }
 
-    /** Returns whether the queue has answered. */
+    /** Adds a queue's paused keys, and returns whether the queue has answered. */
     private boolean addKeys(List<Map<String, @Nullable Object>> all, ConsistentHashRouter ring, QueueRecord queue) {
         List<byte[]> keys;
         try {

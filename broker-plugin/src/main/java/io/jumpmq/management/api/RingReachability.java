@@ -25,14 +25,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which destinations of rings this node can reach, as of the moment of construction. It asks no other node, so that lists,
- * previews and metrics are not slowed down by the outage that they report. Not thread-safe.
+ * Which destinations of rings this node can reach, as of the moment of construction. It asks no other node, so that
+ * lists, previews and metrics are not slowed down by the outage that they report. Not thread-safe.
  */
 public final class RingReachability {
     static final String DOWN = "down";
     private static final String RUNNING = "running";
 
-    /** An exchange that leads to queues of which some are down. */
+    /** The state of an exchange that routes to queues of which some are down. */
     private static final String DEGRADED = "degraded";
 
     private final Node node;
@@ -91,7 +91,7 @@ public final class RingReachability {
                 : RUNNING;
     }
 
-    /** Saves following the bindings while all is well. */
+    /** Whether any queue is down. If none is, the bindings need not be followed. */
     private boolean isAnyQueueDown() {
         if (anyQueueDown == null) {
             anyQueueDown = node.broker().catalog().vhosts().stream()

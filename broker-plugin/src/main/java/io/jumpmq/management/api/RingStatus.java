@@ -27,7 +27,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** How a ring is doing in the whole cluster: the state and backlog of its destinations, and how its traffic spreads. */
+/** A ring's status in the whole cluster: the state and backlog of its destinations, and how its traffic spreads. */
 final class RingStatus {
     private static final double ALPHA = 0.001;
     private static final double HOT = 0.01;
@@ -42,7 +42,7 @@ final class RingStatus {
     private final RingPauses pauses;
     private final Function<Call, List<ScatterGather.Part>> counts;
 
-    /** {@code router} finds the ring that a call is about. */
+    /** {@code router} finds the ring that a request names. */
     RingStatus(
             Node node,
             ScatterGather gathering,
@@ -59,14 +59,17 @@ final class RingStatus {
                 .each("traffic of a ring", call -> Answer.of(RingTraffic.part(router.apply(call))));
     }
 
-    /** The destinations are in the order of {@link RingState#weights}. */
+    /** The ring's status document. Its destinations are in the order of {@link RingState#weights}. */
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
         Map<String, @Nullable Object> map = visible(call, withKeys(call, state), "hot_keys");
         map.putAll(pauses.document(call));
         return Documents.ignored(map, IgnoredSettings.of(call.visibleVhost().requireExchange(call.at("exchange"))));
     }
 
-    /** Keys are part of messages, so they need read permission. So do their hashes, by which a guess could be checked. */
+    /**
+     * Hides hot keys from a user without read permission, since keys are part of messages. It hides their hashes too,
+     * since a hash can confirm a guess.
+     */
     private static Map<String, @Nullable Object> visible(
             Call call, Map<String, @Nullable Object> document, String keys) {
         if (!call.authorization(call.visibleVhost()).allows(Operation.READ, call.at("exchange"))) {
@@ -131,7 +134,7 @@ final class RingStatus {
         return load;
     }
 
-    /** A change, with what it does to the ring's traffic and backlogs. */
+    /** Describes a change, with its effect on the ring's traffic and backlogs. */
     Map<String, @Nullable Object> change(
             Call call, RingChange<RingMember> change, List<Map<String, @Nullable Object>> pausedKeys) {
         Call plain = call.withoutQuery().withoutBody();
@@ -155,7 +158,10 @@ final class RingStatus {
         return map;
     }
 
-    /** Each with its node, state and backlog. The backlog is null for an exchange, and for a queue that is down. */
+    /**
+     * The destinations, each with its node, state and backlog. The backlog is null for an exchange, and for a queue
+     * that is down.
+     */
     private List<Map<String, @Nullable Object>> destinations(Call call, List<RingMember> members) {
         List<QueueRecord> records = members.stream()
                 .map(RingMember::destination)
@@ -214,7 +220,7 @@ final class RingStatus {
         try {
             test = ChiSquared.of(sampled, weights);
         } catch (IllegalArgumentException e) {
-            // Too few keys, or places: said by the verdict.
+            // There are too few keys or destinations for the test, which the verdict reports.
         }
         map.put("chi_squared", test == null ? null : test.statistic());
         map.put("degrees_of_freedom", test == null ? null : test.degreesOfFreedom());

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Sends a request to the routers, which may be many and distant, at a bounded cost to the caller. Any thread. */
+/** Sends a request to the routers, which may be many and distant, at a bounded cost to the caller. Thread-safe. */
 final class RouterRequests {
     static final int MAX_ROUTERS = 100;
 
@@ -39,7 +39,7 @@ final class RouterRequests {
                     silent.remove(router);
                     return answer;
                 })
-                .copy() // A timeout must not cancel the step above: a late reply ends the silence too.
+                .copy() // A timeout must not cancel the step above, since a late reply also shows that the router responds.
                 .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {

@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** {@code /routers}. */
+/** {@code /routers}: lists the cluster's routers. */
 final class RouterResources {
     private final Node node;
 

@@ -26,7 +26,7 @@ public final class RuntimeParameters {
 
     private RuntimeParameters() {}
 
-    /** All of a virtual host. */
+    /** All runtime parameters of a virtual host. */
     public static List<Map<String, @Nullable Object>> of(VirtualHost vhost) {
         List<Map<String, @Nullable Object>> all = new ArrayList<>();
         if (!vhost.limits().equals(VhostLimits.NONE)) {
@@ -50,7 +50,7 @@ public final class RuntimeParameters {
     /**
      * The command that sets a parameter other than a {@linkplain ShovelParameters shovel}.
      *
-     * @throws HttpError when nothing here knows such a component, or the value makes no sense
+     * @throws HttpError if the component is unknown or the value is invalid
      */
     public static Command command(String component, String vhost, String name, Fields value) {
         return switch (component) {

@@ -32,10 +32,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers that all nodes of a cluster have a part in. Whichever is asked puts the question to the others, too, for the same user,
- * and makes one answer of theirs and its own. A node on its own answers as if there were no such thing.
+ * Builds responses from the parts that all nodes of a cluster contribute. The node that receives a request forwards it
+ * to the others on behalf of the same user, and merges their responses with its own. A single node simply responds by
+ * itself.
  *
- * <p>Parts are answered by threads that never ask others, so that nodes do not wait for each other in a circle.
+ * <p>The threads that answer forwarded requests never ask other nodes, so nodes cannot deadlock by waiting for each
+ * other.
  */
 final class ScatterGather {
     private static final int OK = 200;
@@ -49,13 +51,13 @@ final class ScatterGather {
     private final boolean asksRouters;
 
     /**
-     * A node's part.
+     * One node's part of a response.
      *
-     * @param document null: the node cannot be reached, or has none
+     * @param document null if the node is unreachable or has returned no document
      */
     record Part(MemberState from, @Nullable Object document) {}
 
-    /** Answers other nodes with {@code threads} from now on. */
+    /** Starts to answer other nodes' requests on {@code threads}. */
     ScatterGather(Node node, RequestScheduler threads, HttpMemory memory) {
         this.node = node;
         this.cluster = node.cluster();
@@ -78,26 +80,32 @@ final class ScatterGather {
         this.asksRouters = true;
     }
 
-    /** One that also asks the routers, for clients and their traffic. Their parts follow those of the nodes. */
+    /**
+     * A variant that also asks the routers, for data about clients and their traffic. The routers' parts follow those
+     * of the nodes.
+     */
     ScatterGather withRouters() {
         return new ScatterGather(this);
     }
 
-    // What is asked of all.
+    // Requests to all nodes.
 
-    /** The parts of all nodes, in the order of their names. */
+    /** Returns a function that gathers the parts of all nodes, in the order of their names. */
     Function<Call, List<Part>> each(String name, Function<Call, Answer> part) {
         parts.put(name, part);
         return call -> gather(name, part, call);
     }
 
-    /** Has something done on all nodes that can be reached. */
+    /** Returns a function that runs an action on all reachable nodes. */
     Consumer<Call> everywhere(String name, Function<Call, Answer> part) {
         parts.put(name, part);
         return call -> gather(name, part, call);
     }
 
-    /** One answer of all nodes' parts. {@code merge} is handed what the user asks for, and the parts in the order of the nodes' names. */
+    /**
+     * Returns a handler that merges all nodes' parts into one response. {@code merge} receives the user's request, and
+     * the parts in the order of the nodes' names.
+     */
     Function<Call, Answer> all(
             String name,
             Function<Call, Answer> part,
@@ -107,15 +115,15 @@ final class ScatterGather {
         return call -> isAlone() ? part.apply(call) : merge.apply(call, gather(name, part, asked.apply(call)));
     }
 
-    /** A list of what the nodes have. */
+    /** Returns a handler for a list to which each node contributes its own items. */
     Function<Call, Answer> list(String name, Function<Call, Answer> part, String... order) {
         return all(name, part, Listing::ofPart, (call, all) -> Listing.merged(call, all, List.of(order)));
     }
 
     /**
-     * A list of what all nodes know, of which each has counted something.
+     * Returns a handler for a list of objects that all nodes know, whose statistics are summed over the nodes.
      *
-     * @param key the fields that name a thing, in whose order the list is
+     * @param key the fields that identify an object and give the list's default order
      */
     Function<Call, Answer> counted(String name, Function<Call, Answer> part, String... key) {
         return all(
@@ -125,12 +133,14 @@ final class ScatterGather {
                 (call, all) -> Listing.merged(call, List.of(ClusterTotals.ofThings(all, List.of(key))), List.of(key)));
     }
 
-    /** One thing that all nodes know, of which each has counted something. */
+    /** Returns a handler for one object that all nodes know, whose statistics are summed over the nodes. */
     Function<Call, Answer> counted(String name, Function<Call, Answer> part) {
         return all(name, part, Listing::ofPart, (call, all) -> Listing.of(call, ClusterTotals.ofDocuments(all)));
     }
 
-    /** Something that one node has, whichever it is: this one is asked first. */
+    /**
+     * Returns a handler for an object that only one node has. It looks on this node first, and then asks the others.
+     */
     Function<Call, Answer> any(String name, Function<Call, Answer> part) {
         parts.put(name, part);
         return call -> {
@@ -156,7 +166,7 @@ final class ScatterGather {
         throw HttpError.notFound();
     }
 
-    /** Something about the node that the path names. */
+    /** Returns a handler that runs on the node named in the path. */
     Function<Call, Answer> named(String name, Function<Call, Answer> part) {
         parts.put(name, part);
         return call -> {
@@ -176,7 +186,10 @@ final class ScatterGather {
         };
     }
 
-    /** What other nodes answer, each to a question of its own; those that do not are left out. */
+    /**
+     * Sends each of several nodes its own request, and returns their documents. Nodes that fail to respond are left
+     * out.
+     */
     Map<NodeId, Object> ask(String name, Map<NodeId, Call> calls) {
         Map<NodeId, CompletableFuture<Reply>> replies = new LinkedHashMap<>();
         for (MemberState member : others(cluster.members())) {
@@ -195,7 +208,10 @@ final class ScatterGather {
         return documents;
     }
 
-    /** Another node's answer. Empty if that node is unreachable, or lacks the part or the object. */
+    /**
+     * Forwards a request to another node. The result is empty if that node is unreachable, or lacks the handler or the
+     * object.
+     */
     Optional<Answer> forward(String name, NodeId to, Call call) {
         for (MemberState member : others(cluster.members())) {
             if (member.member().id().equals(to) && member.isReachable()) {
@@ -214,7 +230,7 @@ final class ScatterGather {
         return Optional.empty();
     }
 
-    /** Registers what {@link #ask(String, Map)} and {@link #forward} ask for. */
+    /** Registers a handler that {@link #ask(String, Map)} and {@link #forward} can call by name. */
     void part(String name, Function<Call, Answer> part) {
         parts.put(name, part);
     }
@@ -262,9 +278,9 @@ final class ScatterGather {
         return all;
     }
 
-    // The question on its way.
+    // The requests and replies between nodes.
 
-    /** What another node says. */
+    /** Another node's response. */
     private record Reply(int status, @Nullable Object document, String error, String reason) {
         Answer answer() {
             if (status >= 400) {
@@ -303,7 +319,7 @@ final class ScatterGather {
             }
             return arrived;
         } catch (CompletionException e) {
-            return null; // Whether it was reached is all that matters.
+            return null; // The caller only needs to know that no reply came.
         }
     }
 
@@ -330,7 +346,7 @@ final class ScatterGather {
     private Answer part(Fields question, @Nullable Principal user, HttpMemory.Reservation memory) {
         Function<Call, Answer> part = parts.get(question.requiredText("part"));
         if (part == null || user == null) {
-            throw HttpError.notFound(); // Of a newer version, or not applied here yet.
+            throw HttpError.notFound(); // The handler is from a newer version, or the user is not known here yet.
         }
         Map<String, String> path = new LinkedHashMap<>();
         question.node()

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /topic-permissions}: with which routing keys users may use topic exchanges. */
+/** {@code /topic-permissions}: the routing keys that users may use on topic exchanges. */
 public final class TopicPermissionResources {
     private final Node node;
 
@@ -76,7 +76,7 @@ public final class TopicPermissionResources {
         return all;
     }
 
-    /** As in definitions. */
+    /** A user's topic permissions in the format of a definitions file. */
     public static List<Map<String, @Nullable Object>> documents(User user) {
         return of(user).stream().map(TopicPermissionResources::document).toList();
     }
@@ -106,9 +106,9 @@ public final class TopicPermissionResources {
     }
 
     /**
-     * The command that sets what is described.
+     * The command that sets a topic permission from these fields.
      *
-     * @throws HttpError when it makes no sense
+     * @throws HttpError if they are invalid
      */
     public static Command.SetTopicPermission command(String vhost, String user, Fields fields) {
         try {

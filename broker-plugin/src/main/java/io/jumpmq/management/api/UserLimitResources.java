@@ -73,7 +73,7 @@ public final class UserLimitResources {
         return value;
     }
 
-    /** The limits that an object describes. */
+    /** Reads a user's limits from a JSON object. */
     public static UserLimits limits(Fields value) {
         return new UserLimits(
                 AccessResources.limit(value, MAX_CONNECTIONS), AccessResources.limit(value, MAX_CHANNELS));

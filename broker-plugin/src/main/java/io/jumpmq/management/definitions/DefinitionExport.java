@@ -30,7 +30,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Definitions as a document, rings beside them. */
+/** Exports definitions as a JSON document, including the rings. */
 final class DefinitionExport {
     static final String PRODUCT = "JumpMQ";
 
@@ -40,7 +40,7 @@ final class DefinitionExport {
         this.node = node;
     }
 
-    /** Of everything. */
+    /** The definitions of the whole broker. */
     Map<String, @Nullable Object> all() {
         return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
@@ -66,7 +66,7 @@ final class DefinitionExport {
         }));
     }
 
-    /** Of one virtual host. */
+    /** The definitions of one virtual host. */
     Map<String, @Nullable Object> of(VirtualHost vhost) {
         return Call.await(node.broker().commands().look(catalog -> {
             Map<String, @Nullable Object> all = versions();
@@ -146,7 +146,10 @@ final class DefinitionExport {
         return map;
     }
 
-    /** A ring; none if it is empty, or a queue is on it that is not exported: nobody could make it again. */
+    /**
+     * A ring's definition. It is omitted if the ring is empty, or has an exclusive queue: such a queue is not exported,
+     * so an import could not restore the ring.
+     */
     private static Optional<Map<String, @Nullable Object>> ring(ExchangeRecord exchange, RingState<RingMember> state) {
         for (RingMember member : state.weights().keySet()) {
             if (member.destination() instanceof QueueRecord queue && queue.isExclusive()) {

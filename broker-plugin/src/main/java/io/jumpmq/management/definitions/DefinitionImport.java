@@ -54,8 +54,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One import of a definitions document. What JumpMQ does not support is skipped and reported; the rest is imported as a whole or
- * not at all, and has no effect where it exists already.
+ * One import of a definitions document. Elements that JumpMQ does not support are skipped and reported. The rest is
+ * imported as a whole or not at all, and elements that exist already stay unchanged.
  */
 final class DefinitionImport {
     private static final String QUEUE_TYPE = "x-queue-type";
@@ -89,9 +89,10 @@ final class DefinitionImport {
     private boolean isJumpMqExport;
 
     /**
-     * An import.
+     * Prepares an import.
      *
-     * @param into the virtual host that takes everything, whichever the elements name; null: the whole broker
+     * @param into the virtual host that receives all elements, whichever one they name; null to import into the whole
+     *     broker
      */
     DefinitionImport(Node node, @Nullable String into) {
         this.node = node;
@@ -103,8 +104,8 @@ final class DefinitionImport {
     /**
      * Imports a document, and logs the report.
      *
-     * @param user for the history of rings; empty at a start
-     * @throws HttpError when an element is bad, which it names; nothing has changed then
+     * @param user the user to record in the history of rings; empty at startup
+     * @throws HttpError if an element is invalid; the error names it, and nothing has changed
      */
     ImportReport load(Fields document, String user) {
         isJumpMqExport = DefinitionExport.PRODUCT.equals(
@@ -122,7 +123,10 @@ final class DefinitionImport {
         return report;
     }
 
-    /** Only the catalog knows what the policies match, so this follows the commands. */
+    /**
+     * Warns of policies that displace each other. This runs after the commands, because only the catalog knows what the
+     * policies match.
+     */
     private void warnOfConflicts(String name, Map<Policy, Element> elements) {
         VirtualHost vhost = node.broker().catalog().vhost(name);
         for (PolicyConflict conflict : vhost == null ? List.<PolicyConflict>of() : PolicyConflict.in(vhost)) {
@@ -133,7 +137,10 @@ final class DefinitionImport {
         }
     }
 
-    /** Texts and numbers at the top level, such as versions, define nothing; nor does an empty section. */
+    /**
+     * Reports an unknown section as skipped. Empty sections and top-level strings and numbers, such as versions, define
+     * nothing and are not reported.
+     */
     private void skipIfUnknown(String key, JsonNode content) {
         List<String> known = Stream.of(DefinitionSection.values())
                 .map(DefinitionSection::key)
@@ -241,7 +248,7 @@ final class DefinitionImport {
                                 && set.policy().pattern().fits(bind.source()));
     }
 
-    /** Whatever is wrong with an element is reported with its place and its name. */
+    /** Reads one element. An error names the element and its position in the file. */
     private void read(Element element) {
         if (into != null && !element.section.isInVhost()) {
             element.skip(element.section.key() + " cannot be imported into a single virtual host");
@@ -391,7 +398,7 @@ final class DefinitionImport {
         }
     }
 
-    /** A queue is of the type that the file says; what virtual hosts have for a default is for those who say nothing. */
+    /** A queue gets the type that the file gives it. The virtual host's default queue type does not apply. */
     private void addQueue(Element element, Fields fields) {
         String name = element.objectName("name");
         FieldTable arguments = element.arguments();
@@ -521,7 +528,9 @@ final class DefinitionImport {
         element.add(new Command.RestoreRing(element.vhost(), exchange, array, OptionalLong.empty()));
     }
 
-    /** A ring comes back as it was; what has been bound since would silently lose its binding. */
+    /**
+     * Refuses to restore a ring that lacks a destination that is bound now, since that binding would silently be lost.
+     */
     private void requireNoOthers(String vhostName, String exchange, Command.RingArray array) {
         VirtualHost vhost = node.broker().catalog().vhost(vhostName);
         if (vhost == null || vhost.exchange(exchange) == null) {

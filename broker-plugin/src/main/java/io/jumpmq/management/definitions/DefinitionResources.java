@@ -8,7 +8,7 @@ import io.jumpmq.management.http.Routes;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /definitions}: everything but messages, to keep and to bring elsewhere. */
+/** {@code /definitions}: exports and imports everything except messages. */
 public final class DefinitionResources {
     private final Definitions definitions;
 
@@ -32,7 +32,10 @@ public final class DefinitionResources {
                         call -> load(call, call.visibleVhost().name()));
     }
 
-    /** 204, as in RabbitMQ, means that all of the file is in effect; otherwise, or if it is asked for, the answer is the report. */
+    /**
+     * As in RabbitMQ, 204 means that the whole file is in effect. Otherwise, or on request, the response is the
+     * import's report.
+     */
     private Answer load(Call call, @Nullable String into) {
         ImportReport report = definitions.load(call.body(), into, call.user().name());
         boolean reports = report.hasRemarks() || call.asks("report");
@@ -49,7 +52,7 @@ public final class DefinitionResources {
         return reports ? Answer.of(report.document()) : Answer.done();
     }
 
-    /** One that is not there makes a bad request, as in RabbitMQ: the file is not missing, the question is wrong. */
+    /** The path's virtual host. As in RabbitMQ, a missing one gives 400 instead of 404. */
     private static VirtualHost vhost(Call call) {
         if (call.broker().catalog().vhost(call.at("vhost")) == null) {
             throw HttpError.badRequest("vhost_not_found");
@@ -57,7 +60,7 @@ public final class DefinitionResources {
         return call.visibleVhost();
     }
 
-    /** Browsers are to keep it as a file of the name that is asked for. */
+    /** Responds with the document. With the parameter {@code download}, a browser saves it as a file of that name. */
     private static Answer attached(Call call, Map<String, ?> document) {
         String name = call.query("download");
         boolean plain = name != null && name.matches("[\\w.-]{1,100}");

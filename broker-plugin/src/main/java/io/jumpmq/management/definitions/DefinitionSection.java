@@ -29,11 +29,11 @@ enum DefinitionSection {
     private final String optional;
 
     /**
-     * A section.
+     * Describes a section.
      *
      * @param naming the field that names an element
-     * @param required its other fields that must be there, separated by spaces
-     * @param optional those that have a default, likewise
+     * @param required its other required fields, separated by spaces
+     * @param optional its fields that have a default, separated by spaces
      */
     DefinitionSection(String noun, String naming, String required, String optional) {
         this.noun = noun;
@@ -46,7 +46,7 @@ enum DefinitionSection {
         return Stream.of(text.split(" ", -1)).filter(word -> !word.isEmpty()).toList();
     }
 
-    /** Its name in a file. */
+    /** The section's name in a file. */
     String key() {
         return name().toLowerCase(Locale.ROOT);
     }
@@ -56,7 +56,7 @@ enum DefinitionSection {
         return compareTo(PARAMETERS) >= 0;
     }
 
-    /** Such as "1 queue" or "2 policies". */
+    /** A number of elements in words, such as "1 queue" or "2 policies". */
     String counted(long count) {
         return count + " " + (count == 1 ? noun : this == POLICIES ? "policies" : noun + "s");
     }
@@ -65,7 +65,7 @@ enum DefinitionSection {
         return element.path(naming).asText();
     }
 
-    /** An element as people refer to it, without its virtual host. */
+    /** Describes an element for messages, without its virtual host. */
     String describe(JsonNode element) {
         String name = "'" + nameOf(element) + "'";
         return switch (this) {

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Definitions in RabbitMQ's JSON, with the rings beside them, so that every key goes where it went before. An import skips
- * and reports what is not supported; the rest is all or nothing, and without effect where all is as wanted.
+ * Definitions in RabbitMQ's JSON format, extended by the rings so that every key keeps its destination. An import skips
+ * and reports what is not supported. The rest is imported as a whole or not at all, and elements that exist already
+ * stay unchanged.
  */
 public final class Definitions {
     public static final String USERS = "users";
@@ -24,7 +25,6 @@ public final class Definitions {
     private final DefinitionExport export;
     private final Node node;
 
-    /** The definitions of a node. */
     public Definitions(Node node) {
         this.export = new DefinitionExport(node);
         this.node = node;
@@ -69,7 +69,7 @@ public final class Definitions {
     /**
      * Imports definitions from a file's bytes. The log says what was imported and what was skipped.
      *
-     * @throws IllegalArgumentException when it is bad; nothing has changed then, and the message names the element
+     * @throws IllegalArgumentException if the file is invalid; the message names the element, and nothing has changed
      */
     public void load(byte[] file) {
         try {
@@ -80,10 +80,10 @@ public final class Definitions {
     }
 
     /**
-     * Imports a request's body. One is in memory at a time.
+     * Imports a request's body. Imports run one at a time, so only one parsed file is in memory.
      *
-     * @param into the virtual host that takes everything; null: the whole broker
-     * @throws HttpError when it is bad; nothing has changed then
+     * @param into the virtual host that receives all elements; null to import into the whole broker
+     * @throws HttpError if the body is invalid; nothing has changed then
      */
     synchronized ImportReport load(byte[] body, @Nullable String into, String user) {
         JsonNode document;

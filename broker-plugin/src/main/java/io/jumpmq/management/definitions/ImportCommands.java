@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
-/** Commands, and where in the file each comes from. */
+/** The catalog commands of an import, each with the position of its element in the file. */
 final class ImportCommands {
     /**
      * When a command runs. A limit or a policy restricts only what is added after it, so a broker can hold objects that it
@@ -39,9 +39,9 @@ final class ImportCommands {
     }
 
     /**
-     * Carries them out, all or none.
+     * Carries out all commands, or none.
      *
-     * @throws HttpError when one is refused; it names the element
+     * @throws HttpError if a command is refused; the error names its element
      */
     void carryOut(CatalogActor catalog, String user) {
         if (steps.isEmpty()) {

@@ -20,7 +20,7 @@ final class ImportReport {
     /**
      * An element of the file, or a whole section.
      *
-     * @param vhost null: it is in none
+     * @param vhost its virtual host, or null if it has none
      * @param description such as "queue 'work' in vhost '/'"
      */
     record Item(String section, String name, @Nullable String vhost, String description) {
@@ -65,7 +65,7 @@ final class ImportReport {
         return !skipped.isEmpty() || !warnings.isEmpty();
     }
 
-    /** Such as "Imported 2 users, 10 queues. Skipped 1." */
+    /** One line such as "Imported 2 users, 10 queues. Skipped 1." */
     private String summary() {
         String counts = imported.entrySet().stream()
                 .map(section -> section.getKey().counted(section.getValue().size()))

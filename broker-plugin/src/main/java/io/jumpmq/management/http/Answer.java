@@ -4,10 +4,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request is answered with.
+ * The response to a request.
  *
- * @param document written as JSON, by itself if it is a {@link HttpTransfer.Content}; null: nothing
- * @param headers beside the usual ones
+ * @param document the body, which is written as JSON unless it is a {@link HttpTransfer.Content}; null for no body
+ * @param headers additional response headers
  */
 public record Answer(int status, @Nullable Object document, Map<String, String> headers) {
     private static final int OK = 200;
@@ -19,7 +19,7 @@ public record Answer(int status, @Nullable Object document, Map<String, String> 
         return new Answer(OK, document, Map.of());
     }
 
-    /** 201 if something was made, else 204. */
+    /** 201 if the request has created the object, otherwise 204. */
     public static Answer put(boolean made) {
         return made ? created() : done();
     }
@@ -32,7 +32,7 @@ public record Answer(int status, @Nullable Object document, Map<String, String> 
         return new Answer(NO_CONTENT, null, Map.of());
     }
 
-    /** A check has failed. */
+    /** The 503 response of a failed health check. */
     public static Answer unhealthy(Object document) {
         return new Answer(UNAVAILABLE, document, Map.of());
     }

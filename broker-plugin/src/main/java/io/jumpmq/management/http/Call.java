@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One request of a user who has logged in.
  *
- * @param path the variable parts of the path, by name, decoded
+ * @param path the path's parameters by name, decoded
  * @param query the query's parameters, decoded
- * @param headers as they came, by name; null where there is none
- * @param memory what the request has reserved; it adds to this before it builds anything large
+ * @param headers gives a header's raw value by name, or null if it is missing
+ * @param memory the request's reservation, which it increases before it builds anything large
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Call(
@@ -52,13 +52,13 @@ public record Call(
         HttpMemory.Reservation memory) {
     private static final long PATIENCE_SECONDS = 60;
 
-    /** So long is waited for all nodes. */
+    /** How long a request waits for all nodes to apply a change. */
     private static final long ALL_MILLIS = 5_000;
 
     private static final String MONITORING = "monitoring";
     private static final String POLICYMAKER = "policymaker";
 
-    /** A variable part of the path. */
+    /** The value of a path parameter. */
     public String at(String name) {
         String value = path.get(name);
         if (value == null) {
@@ -72,13 +72,13 @@ public record Call(
         return values == null || values.isEmpty() ? null : values.peekFirst();
     }
 
-    /** A parameter of the query that is on or off. */
+    /** Whether a query parameter is present with any value but {@code false}. */
     public boolean asks(String name) {
         String value = query(name);
         return value != null && !value.equals("false");
     }
 
-    /** A header's text, which HTTP carries as bytes: UTF-8 if they can be that. Null: it is not there. */
+    /** A header's value, decoded as UTF-8 if its bytes are valid UTF-8; null if it is missing. */
     public @Nullable String header(String name) {
         String raw = headers.apply(name);
         if (raw == null) {
@@ -93,12 +93,12 @@ public record Call(
         }
     }
 
-    /** The same, now that its body has come. */
+    /** A copy of this request with this body. */
     public Call with(byte[] newBody) {
         return new Call(broker, cluster, user, path, query, headers, newBody, memory);
     }
 
-    /** The same, without what a list is asked for. */
+    /** A copy of this request without query parameters. */
     public Call withoutQuery() {
         return new Call(broker, cluster, user, path, Map.of(), headers, body, memory);
     }
@@ -107,7 +107,7 @@ public record Call(
         return new Call(broker, cluster, user, path, query, headers, new byte[0], memory);
     }
 
-    /** The same with other parameters in the query; null takes one out. */
+    /** A copy of this request with these query parameters changed. A null value removes its parameter. */
     public Call asking(Map<String, @Nullable String> other) {
         Map<String, Deque<String>> changed = new LinkedHashMap<>(query);
         other.forEach((name, value) -> {
@@ -124,7 +124,7 @@ public record Call(
         return Json.read(body, memory::add);
     }
 
-    // Who may.
+    // Authorization.
 
     private boolean tagged(String... tags) {
         return user.tags().contains(User.ADMINISTRATOR) || Arrays.stream(tags).anyMatch(user.tags()::contains);
@@ -156,12 +156,12 @@ public record Call(
         }
     }
 
-    /** Whether what is in a virtual host may be looked at. */
+    /** Whether the user may view the objects in a virtual host. */
     public boolean sees(VirtualHost vhost) {
         return isMonitor() || user.mayEnter(vhost.name());
     }
 
-    /** The virtual hosts that may be looked at, in the order of their names. */
+    /** The virtual hosts that the user may view, sorted by name. */
     public List<VirtualHost> visibleVhosts() {
         return broker.catalog().vhosts().stream()
                 .filter(this::sees)
@@ -169,7 +169,7 @@ public record Call(
                 .toList();
     }
 
-    /** The user of the path. */
+    /** The user named in the path. */
     public User namedUser() {
         User named = broker.catalog().user(at("user"));
         if (named == null) {
@@ -178,7 +178,7 @@ public record Call(
         return named;
     }
 
-    /** The virtual host of the path, to look at. */
+    /** The virtual host named in the path, which the user must be allowed to view. */
     public VirtualHost visibleVhost() {
         VirtualHost vhost = broker.catalog().vhost(at("vhost"));
         if (vhost == null) {
@@ -190,7 +190,7 @@ public record Call(
         return vhost;
     }
 
-    /** The virtual host of the path, to do something in it. */
+    /** The virtual host named in the path, in which the user must have permissions. */
     public VirtualHost vhost() {
         VirtualHost vhost = broker.catalog().vhost(at("vhost"));
         if (vhost == null) {
@@ -202,17 +202,17 @@ public record Call(
         return vhost;
     }
 
-    /** What the user may do in a virtual host, as on a channel. */
+    /** The user's permissions in a virtual host, checked as on an AMQP channel. */
     public Authorization authorization(VirtualHost vhost) {
         return new Authorization(vhost, user.name(), user);
     }
 
-    /** Lets the user do this to what has this name. */
+    /** Refuses a user who may not perform this operation on the named queue or exchange. */
     public void require(VirtualHost vhost, Permission.Operation operation, String kind, String name) {
         authorization(vhost).require(operation, kind, name);
     }
 
-    /** Lets the user do this with this routing key. */
+    /** Refuses a user whose topic permissions forbid this operation with this routing key. */
     public void requireTopic(VirtualHost vhost, Permission.Operation operation, String exchange, String key) {
         ExchangeRecord found = vhost.exchange(exchange);
         if (found != null) {
@@ -220,18 +220,18 @@ public record Call(
         }
     }
 
-    // What is done.
+    // Catalog commands.
 
-    /** Who asks, where a connection would: nobody's. */
+    /** The connection id for commands from the API. No client connection has it. */
     public ConnectionId operator() {
         return broker.operator();
     }
 
     /**
-     * Has commands carried out, all or none, and waits until that is durable; with {@code await=all} in the query, until all nodes
-     * that can be reached have made the changes.
+     * Carries out all commands or none, and waits until the result is durable. With {@code await=all} in the query, it
+     * also waits until all reachable nodes have applied the changes.
      *
-     * @throws HttpError 202 when some of these take long
+     * @throws HttpError 202 if some of those nodes do not apply them in time
      */
     public List<Change> carryOut(Command... commands) {
         List<Change> changes = await(broker.commands().administer(List.of(commands), user.name()));
@@ -239,7 +239,7 @@ public record Call(
         return changes;
     }
 
-    /** What {@link #carryOut} does about {@code await=all}, for changes that were made another way. */
+    /** Handles {@code await=all} as {@link #carryOut} does, for changes that were made in another way. */
     public void awaitAllIfAsked() {
         if (awaitsAll()) {
             List<String> behind = awaitAll();
@@ -257,12 +257,15 @@ public record Call(
         return "all".equals(query("await"));
     }
 
-    /** The names of those nodes that have not applied in time what this one has. */
+    /**
+     * Waits until the other nodes have applied all that this node has, and returns the names of those that have not in
+     * time.
+     */
     public List<String> awaitAll() {
         return await(cluster.awaitApplied(cluster.appliedIndex(), ALL_MILLIS));
     }
 
-    /** Waits for an answer of the broker's. */
+    /** Waits for a result from the broker, and turns a refusal or a timeout into an {@link HttpError}. */
     public static <R> R await(CompletableFuture<R> answer) {
         try {
             return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bytes that are written piece by piece and then kept as they are; all but the first few count against {@link HttpMemory} until
- * they are released. Not thread-safe.
+ * An output buffer that grows in chunks, without copying. All chunks but the first count against {@link HttpMemory}
+ * until they are released. Not thread-safe.
  */
 final class ChunkedBuffer extends OutputStream {
     private static final int PIECE_BYTES = 16 << 10;
@@ -23,7 +23,7 @@ final class ChunkedBuffer extends OutputStream {
         this.reserved = memory.reservation(null);
     }
 
-    /** Counts the bytes as this user's. Before any are written. */
+    /** Charges the buffer's memory to this user. Call it before writing. */
     void chargeTo(Principal user) {
         reserved = memory.reservation(user);
     }
@@ -79,14 +79,14 @@ final class ChunkedBuffer extends OutputStream {
         return whole.array();
     }
 
-    /** Starts anew. */
+    /** Empties the buffer and releases its memory. */
     void discard() {
         pieces.clear();
         used = PIECE_BYTES;
         release();
     }
 
-    /** They are not needed any more. */
+    /** Releases the memory reservation, once the bytes are not needed any more. */
     void release() {
         reserved.close();
     }

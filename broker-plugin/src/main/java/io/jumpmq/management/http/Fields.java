@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of a JSON object that somebody has sent; nothing about them is certain. */
+/** Reads and validates the fields of an untrusted JSON object. */
 public final class Fields {
     private final JsonNode object;
 
@@ -14,7 +14,6 @@ public final class Fields {
         this.object = object;
     }
 
-    /** The object itself. */
     public JsonNode node() {
         return object;
     }
@@ -23,7 +22,7 @@ public final class Fields {
         return object.hasNonNull(name);
     }
 
-    /** Refuses an object that lacks some of these, as RabbitMQ does. */
+    /** Refuses an object that lacks any of these fields, with RabbitMQ's error text. */
     public void require(String... names) {
         List<String> missing = new ArrayList<>();
         for (String name : names) {
@@ -60,7 +59,7 @@ public final class Fields {
         return text;
     }
 
-    /** Also from the words true and false. */
+    /** Reads a boolean. The strings "true" and "false" are accepted too. */
     public boolean truth(String name, boolean otherwise) {
         JsonNode value = object.get(name);
         if (value == null || value.isNull()) {
@@ -75,7 +74,7 @@ public final class Fields {
         throw wrong(name, "true or false", value);
     }
 
-    /** Also from digits in a string. */
+    /** Reads a whole number. A string of digits is accepted too. */
     public long number(String name, long otherwise) {
         JsonNode value = object.get(name);
         if (value == null || value.isNull()) {
@@ -93,7 +92,7 @@ public final class Fields {
         throw wrong(name, "a whole number", value);
     }
 
-    /** An object's entries as a table; an empty one when it is not there. */
+    /** Reads an object as an AMQP field table, which is empty if the field is missing. */
     public FieldTable table(String name) {
         JsonNode value = object.get(name);
         // An empty array stands for an empty object: some languages cannot tell them apart.
@@ -106,12 +105,12 @@ public final class Fields {
         return Json.table(value);
     }
 
-    /** All fields as a table. */
+    /** All fields as an AMQP field table. */
     public FieldTable table() {
         return Json.table(object);
     }
 
-    /** An object, perhaps written as a list of its entries, each a pair; an empty one when it is not there. */
+    /** Reads an object, which may be written as a list of key-value pairs. A missing field gives an empty object. */
     public Fields object(String name) {
         JsonNode value = object.get(name);
         if (value == null || value.isNull() || (value.isArray() && value.isEmpty())) {
@@ -124,7 +123,7 @@ public final class Fields {
         return new Fields(value);
     }
 
-    /** The objects of an array; none when it is not there. */
+    /** Reads an array of objects. A missing field gives an empty list. */
     public List<Fields> objects(String name) {
         JsonNode value = object.get(name);
         List<Fields> all = new ArrayList<>();

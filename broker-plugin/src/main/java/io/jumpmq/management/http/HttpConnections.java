@@ -16,11 +16,12 @@ import org.xnio.IoUtils;
 import org.xnio.StreamConnection;
 
 /**
- * All clients of the HTTP servers: so many and no more, and none that is too slow.
+ * Limits the number of connections of all HTTP servers, and closes those that are too slow.
  *
- * <p>When there are too many, the one that has been a stranger for longest makes room: whoever has no request of a user who has
- * logged in under way. So whoever opens sockets and says nothing, or says it slowly, keeps nobody out: clients who
- * mean it are strangers for some milliseconds only. The sockets of the TLS layer count from when they are accepted on.
+ * <p>A connection is a <i>stranger</i> while it has no authenticated request in progress. At the limit, a new
+ * connection replaces the one that has been a stranger for longest. An attacker who opens sockets and sends nothing, or
+ * sends slowly, therefore locks nobody out: a real client is a stranger for only some milliseconds. TLS sockets count
+ * from the moment they are accepted.
  */
 public final class HttpConnections {
     static final int MAX_SOCKETS = 1024;
@@ -30,7 +31,10 @@ public final class HttpConnections {
     private final LongSupplier nowMillis;
     private final Set<StreamConnection> strangers = new LinkedHashSet<>();
 
-    /** Since when those of them are here who have never sent a whole head, or are not through with TLS. */
+    /**
+     * When each connection was accepted, until it has completed its TLS handshake and sent the headers of its first
+     * request.
+     */
     private final Map<StreamConnection, Long> newcomers = new LinkedHashMap<>();
 
     private final Set<StreamConnection> known = new HashSet<>();
@@ -41,7 +45,7 @@ public final class HttpConnections {
         this.nowMillis = nowMillis;
     }
 
-    /** Opens a connection with {@code next}, or not. */
+    /** A listener that passes an admitted connection to {@code next}, and closes any other. */
     ChannelListener<StreamConnection> admitting(ChannelListener<StreamConnection> next) {
         return connection -> {
             if (admit(connection)) {
@@ -79,7 +83,7 @@ public final class HttpConnections {
         return true;
     }
 
-    /** A request has come. */
+    /** Starts to track a request whose headers have arrived. */
     synchronized void begin(HttpServerExchange exchange, HttpMemory memory) {
         HttpTransfer transfer = HttpTransfer.begin(exchange, memory, nowMillis.getAsLong());
         transfers.add(transfer);
@@ -90,7 +94,7 @@ public final class HttpConnections {
         });
     }
 
-    /** It is that of a user who has logged in. */
+    /** Marks a request as authenticated, which protects its connection from being replaced. */
     public synchronized void loggedIn(HttpServerExchange exchange) {
         StreamConnection connection = connection(exchange);
         if (strangers.remove(connection)) {
@@ -103,7 +107,7 @@ public final class HttpConnections {
         transfers.remove(transfer);
         StreamConnection connection = connection(transfer.exchange());
         if (known.remove(connection) || strangers.remove(connection)) {
-            strangers.add(connection); // As the youngest.
+            strangers.add(connection); // It becomes the newest stranger.
         }
     }
 
@@ -111,7 +115,7 @@ public final class HttpConnections {
         return ((HttpServerConnection) exchange.getConnection()).getChannel();
     }
 
-    /** To be called about every second, on the I/O thread: ends those that are too slow. */
+    /** Closes the connections that are too slow. Call it about once a second, on the I/O thread. */
     synchronized void tick() {
         forgetClosed();
         full = strangers.size() + known.size() >= MAX_SOCKETS;
@@ -136,7 +140,7 @@ public final class HttpConnections {
         }
     }
 
-    /** On the I/O thread. */
+    /** Closes all connections. Call it on the I/O thread. */
     synchronized void closeAll() {
         Stream.concat(strangers.stream(), known.stream()).toList().forEach(IoUtils::safeClose);
     }

@@ -7,7 +7,7 @@ import io.jumpmq.broker.catalog.log.OutcomeUnknownException;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.value.AmqpException;
 
-/** A request that cannot be carried out: its status, and the two texts of RabbitMQ's error documents. */
+/** A failed request: its HTTP status, and the fields {@code error} and {@code reason} of RabbitMQ's error documents. */
 public final class HttpError extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -20,7 +20,7 @@ public final class HttpError extends RuntimeException {
     private static final int GATEWAY_TIMEOUT = 504;
     private static final int INSUFFICIENT_STORAGE = 507;
 
-    /** A reason may quote the request. It goes to the log, and to the client. */
+    /** A reason is limited in length, since it may quote the request and goes to the log and the client. */
     private static final int MAX_REASON = 4_096;
 
     private final int status;
@@ -32,7 +32,7 @@ public final class HttpError extends RuntimeException {
         this.error = error;
     }
 
-    /** The middle goes, because the advice is at the end. */
+    /** Cuts out the middle of a long reason, because the advice is at the end. */
     private static String shortened(String reason) {
         return reason.length() <= MAX_REASON
                 ? reason
@@ -51,7 +51,7 @@ public final class HttpError extends RuntimeException {
         return new HttpError(UNAUTHORIZED, "not_authorised", reason);
     }
 
-    /** As RabbitMQ's management answers what a channel would answer like this. */
+    /** Converts an AMQP error to the response that RabbitMQ's management API gives for it. */
     public static HttpError of(AmqpException failure) {
         String reason = String.valueOf(failure.getMessage());
         if (failure instanceof StaleEpochException) {

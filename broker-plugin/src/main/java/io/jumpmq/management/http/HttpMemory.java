@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A part of the heap that one server's requests share. A request reserves memory before it uses it. One user who is not
- * an administrator gets three quarters at most, so that others are still served. Any thread.
+ * an administrator gets three quarters at most, so that others are still served. Thread-safe.
  */
 public final class HttpMemory {
     private static final String TOO_MUCH_AT_ONCE = "too_much_at_once";
@@ -31,12 +31,12 @@ public final class HttpMemory {
         this.isForWork = isForWork;
     }
 
-    /** For bodies and responses while they are transferred. */
+    /** The budget for request bodies and responses while they are transferred. */
     public static HttpMemory forTransfers() {
         return new HttpMemory(Runtime.getRuntime().maxMemory() / 8);
     }
 
-    /** For what requests build while they run: parsed bodies, lists and previews. */
+    /** The budget for what requests build while they run: parsed bodies, lists and previews. */
     public static HttpMemory forWork() {
         return new HttpMemory(Runtime.getRuntime().maxMemory() / 4, true);
     }
@@ -53,7 +53,7 @@ public final class HttpMemory {
 
     /** The memory that one request holds. */
     public final class Reservation implements AutoCloseable {
-        /** Null: only the capacity limits it. */
+        /** The user whose share this counts against; null if only the total capacity limits it. */
         private final @Nullable String user;
 
         private long bytes;
@@ -65,7 +65,7 @@ public final class HttpMemory {
         /**
          * Reserves more bytes.
          *
-         * @throws HttpError 503 while memory is short; 413 for work that would not fit by itself
+         * @throws HttpError 503 while memory is short; 413 for work that would not fit even if it ran alone
          */
         public void add(long more) {
             long limit = user == null ? capacity : capacity / 4 * 3;
@@ -90,7 +90,7 @@ public final class HttpMemory {
             }
         }
 
-        /** Releases all of it. It may be used again. */
+        /** Releases all reserved bytes. The reservation may be used again. */
         @Override
         public void close() {
             synchronized (HttpMemory.this) {

@@ -30,13 +30,16 @@ import org.xnio.XnioWorker;
 import org.xnio.channels.AcceptingChannel;
 
 /**
- * The threads of all HTTP servers, apart from those that move messages, and the limits of their connections.
+ * The threads and connection limits that all HTTP servers share. They are separate from the threads that move messages.
  *
- * <p>One thread reads and writes for all clients and answers what is cheap; it waits for nobody. What takes time is done by
- * others, {@link #pool}: never reading or writing, so that no client can keep one busy.
+ * <p>One I/O thread reads and writes for all clients, answers cheap requests, and never blocks. Slow work runs in a
+ * {@link #pool}, whose threads never read or write a socket, so that no client can keep one of them busy.
  */
 public final class HttpThreads implements AutoCloseable {
-    /** Definitions of a hundred thousand queues fit, unless the heap is small: in memory JSON is many times as large. */
+    /**
+     * The largest request body. It fits the definitions of 100,000 queues, but is lower on a small heap, since parsed
+     * JSON is many times as large as its text.
+     */
     static final int LARGEST_BODY =
             (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 32);
 
@@ -48,10 +51,13 @@ public final class HttpThreads implements AutoCloseable {
     private static final int BUFFERS_PER_THREAD = 4;
     private static final int IDLE_MILLIS = 60_000;
 
-    /** From the first byte on; the first head on a connection from its first moment on. */
+    /**
+     * The time limit for a request's headers, from their first byte. For a connection's first request, it counts from
+     * the accept.
+     */
     static final int SLOWEST_HEAD_MILLIS = 10_000;
 
-    /** What they do: the arithmetic of TLS handshakes, the files of the web pages. */
+    /** The threads that compute TLS handshakes and read the files of the web pages. */
     private static final int MAX_TASK_THREADS = 4;
 
     private static final int IDLE_THREAD_SECONDS = 30;
@@ -64,7 +70,7 @@ public final class HttpThreads implements AutoCloseable {
     private final XnioExecutor.Key ticks;
     private final HttpConnections sockets = new HttpConnections(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
 
-    /** Starts them. */
+    /** Starts the I/O thread. */
     public HttpThreads() throws IOException {
         worker = Xnio.getInstance()
                 .createWorkerBuilder()
@@ -77,9 +83,9 @@ public final class HttpThreads implements AutoCloseable {
     }
 
     /**
-     * Threads for what takes time, made when they are needed.
+     * A pool for slow work, whose threads start on demand.
      *
-     * @param waiting how many tasks may wait; others are rejected
+     * @param waiting how many tasks may wait; further tasks are rejected
      */
     public static ExecutorService pool(String name, int threads, int waiting) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
@@ -90,14 +96,17 @@ public final class HttpThreads implements AutoCloseable {
                 });
         pool.allowCoreThreadTimeOut(true);
         pool.setRejectedExecutionHandler((task, unused) -> {
-            if (!pool.isShutdown()) { // Otherwise the task's connection is about to be closed.
+            if (!pool.isShutdown()) { // After a shutdown, the task's connection is about to be closed.
                 throw new RejectedExecutionException(name + " has " + waiting + " waiting tasks");
             }
         });
         return pool;
     }
 
-    /** Lets a pool's requests answer, which needs the I/O thread, and interrupts slow ones. Before {@link #close}. */
+    /**
+     * Stops a pool: lets its requests finish, and interrupts slow ones. Call it before {@link #close}, since responses
+     * need the I/O thread.
+     */
     public static void stop(ExecutorService pool) {
         pool.shutdown();
         try {
@@ -116,9 +125,9 @@ public final class HttpThreads implements AutoCloseable {
     }
 
     /**
-     * Listens. Paths and queries reach the handler as they were sent, undecoded.
+     * Starts a listener. Paths and queries reach the handler as they were sent, undecoded.
      *
-     * @param memory for what comes and goes
+     * @param memory the budget for request bodies and responses
      */
     public AcceptingChannel<? extends StreamConnection> listen(
             InetSocketAddress address, @Nullable Https tls, HttpMemory memory, HttpHandler handler) throws IOException {
@@ -128,7 +137,7 @@ public final class HttpThreads implements AutoCloseable {
                 OptionMap.builder()
                         .set(UndertowOptions.DECODE_URL, false)
                         .set(UndertowOptions.ALLOW_UNESCAPED_CHARACTERS_IN_URL, true)
-                        .set(UndertowOptions.MAX_ENTITY_SIZE, -1L) // Each route has its own, and tells of it.
+                        .set(UndertowOptions.MAX_ENTITY_SIZE, -1L) // Each route enforces and reports its own limit.
                         .set(UndertowOptions.MAX_HEADER_SIZE, MAX_HEADER_BYTES)
                         .set(UndertowOptions.IDLE_TIMEOUT, IDLE_MILLIS)
                         .set(UndertowOptions.NO_REQUEST_TIMEOUT, IDLE_MILLIS)
@@ -159,7 +168,7 @@ public final class HttpThreads implements AutoCloseable {
             .set(Options.BALANCING_CONNECTIONS, 2)
             .getMap();
 
-    @SuppressWarnings({"unchecked", "rawtypes"}) // A listener of sockets is one of those with TLS, which are such.
+    @SuppressWarnings({"unchecked", "rawtypes"}) // TLS connections are stream connections, so the same listener serves them.
     private AcceptingChannel<? extends StreamConnection> secure(
             Https tls, InetSocketAddress address, ChannelListener<AcceptingChannel<StreamConnection>> accept)
             throws IOException {
@@ -181,7 +190,7 @@ public final class HttpThreads implements AutoCloseable {
         return parameters.getWantClientAuth() ? SslClientAuthMode.REQUESTED : SslClientAuthMode.NOT_REQUESTED;
     }
 
-    /** The port that a server has taken. */
+    /** The port that a server is bound to. */
     public static int port(AcceptingChannel<?> server) {
         return ((InetSocketAddress) server.getLocalAddress()).getPort();
     }

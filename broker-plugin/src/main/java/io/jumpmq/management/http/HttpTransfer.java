@@ -20,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 import org.xnio.IoUtils;
 
 /**
- * One request and its answer on their way: the memory that they take, and whether they come and go fast enough.
+ * The transfer of one request and its response. It accounts for their memory, and checks that the client sends and
+ * receives fast enough.
  *
- * <p>No thread waits for a client: the I/O thread takes what comes and sends what goes. A refusal does not wait for a body either:
- * what still comes of that is thrown away for a moment, so that the client reads its answer before the connection ends.
+ * <p>No thread waits for a client: the I/O thread does all reading and writing without blocking. A refusal is sent
+ * without waiting for the body. The rest of the body is then discarded for a short time, so that the client can read
+ * the response before the connection closes.
  */
 public final class HttpTransfer {
     private static final AttachmentKey<HttpTransfer> KEY = AttachmentKey.create(HttpTransfer.class);
@@ -66,7 +68,7 @@ public final class HttpTransfer {
         return Objects.requireNonNull(exchange.getAttachment(KEY));
     }
 
-    /** Counts the body and the answer as this user's memory. Before either is transferred. */
+    /** Charges the memory of the body and the response to this user. Call it before either is transferred. */
     public void chargeTo(Principal user) {
         request.chargeTo(user);
         answer.chargeTo(user);
@@ -77,9 +79,10 @@ public final class HttpTransfer {
     }
 
     /**
-     * Takes in the body, if there is one, and then calls {@code whole}, as a handler of requests is called.
+     * Receives the body, if there is one, and then calls {@code whole} as an Undertow request handler.
      *
-     * @param failed called instead: 413 when there is more than {@code maxBytes}, 503 when memory is short, 400
+     * @param failed called instead of {@code whole}: with 413 if the body exceeds {@code maxBytes}, 503 if memory is
+     *     short, or 400 if it cannot be read
      */
     public void receive(int maxBytes, Consumer<byte[]> whole, Consumer<HttpError> failed) {
         if (exchange.isRequestComplete()) {
@@ -91,15 +94,15 @@ public final class HttpTransfer {
         coming.receive(() -> whole.accept(request.toBytes()), failed);
     }
 
-    /** Something that writes an answer. */
+    /** Writes the body of a response. */
     public interface Content {
         void writeTo(OutputStream into) throws IOException;
     }
 
     /**
-     * Sends an answer, packed if the client likes that.
+     * Sends a response, compressed with gzip if the client accepts that.
      *
-     * @throws HttpError 503 when memory is short; then nothing was sent
+     * @throws HttpError 503 if memory is short; nothing has been sent then
      */
     public void send(Content content) {
         boolean pack = accepts(exchange);
@@ -122,7 +125,7 @@ public final class HttpTransfer {
         return allowed != null && !allowed.isNoEncodingsAllowed() && !allowed.isIdentity();
     }
 
-    /** Sends an answer that has no content. */
+    /** Sends the response with what has been buffered, which may be nothing. */
     public void send() {
         if (exchange.isRequestComplete()) {
             finish();
@@ -139,14 +142,14 @@ public final class HttpTransfer {
         }
     }
 
-    /** The answer goes although the request has not come whole. */
+    /** Sends the response although the request's body has not arrived completely. */
     private void refuseRest() {
         exchange.setResponseContentLength(answer.size());
         exchange.getResponseSender()
                 .send(answer.buffers(), (Sent) sender -> sender.close((Sent) unused -> ignoreRest()));
     }
 
-    /** What follows when something is sent; when it cannot be, the connection ends. */
+    /** The next step after a write. If the write fails, the connection is closed instead. */
     private interface Sent extends IoCallback {
         void then(Sender sender);
 
@@ -167,7 +170,7 @@ public final class HttpTransfer {
         rest.ignore(MAX_IGNORED_BYTES);
     }
 
-    /** Whether the client is too slow for us. To be asked every second or so. */
+    /** Whether the client sends or receives too slowly. Call it about once a second. */
     boolean isTooSlow(long nowMillis) {
         Phase now = phase();
         if (now != phase) {
@@ -178,7 +181,7 @@ public final class HttpTransfer {
         RequestBody coming = body;
         return switch (now) {
             case RECEIVING -> pace.isTooSlow(coming == null ? 0 : coming.receivedBytes(), nowMillis);
-            case WORKING -> false; // Ours to be quick.
+            case WORKING -> false; // The client is waiting for the server.
             case ANSWERING -> pace.isTooSlow(exchange.getResponseBytesSent(), nowMillis);
             case LINGERING -> nowMillis - phaseMillis > LINGER_MILLIS;
         };
@@ -193,7 +196,7 @@ public final class HttpTransfer {
         return exchange.isRequestComplete() ? Phase.WORKING : Phase.RECEIVING;
     }
 
-    /** It is over, one way or the other. */
+    /** Releases the memory when the transfer has completed or failed. */
     void release() {
         request.release();
         answer.release();

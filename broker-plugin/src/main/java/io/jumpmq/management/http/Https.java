@@ -4,9 +4,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /**
- * HTTP through TLS.
+ * The TLS settings of an HTTPS listener.
  *
- * @param context with the server's certificate and key
- * @param parameters which protocols, and whether clients have to show a certificate
+ * @param context has the server's certificate and key
+ * @param parameters the protocols, and whether clients must present a certificate
  */
 public record Https(SSLContext context, SSLParameters parameters) {}

@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** JSON documents, and AMQP's values in them. */
+/** Reads and writes JSON, and converts between JSON values and AMQP field values. */
 public final class Json {
     private static final ObjectMapper MAPPER = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -54,7 +54,7 @@ public final class Json {
         }
     }
 
-    /** Writes a document; an {@link HttpError} of {@code into} is passed on. */
+    /** Writes a document. An {@link HttpError} that {@code into} throws reaches the caller unchanged. */
     public static void write(Object document, OutputStream into) {
         try {
             MAPPER.writeValue(into, document);
@@ -67,12 +67,12 @@ public final class Json {
         return new String(write(document), UTF_8);
     }
 
-    /** Reads an object; no bytes are an empty one, and so are the words by which clients send nothing. */
+    /** Parses a JSON object. An empty body, {@code null} and {@code undefined} count as an empty object. */
     public static Fields read(byte[] body) {
         return read(body, bytes -> {});
     }
 
-    /** Likewise, and reserves memory as the tree grows: it can be thirty times as large as its text. */
+    /** Parses a JSON object, and reserves memory as the tree grows: it can be thirty times as large as its text. */
     static Fields read(byte[] body, LongConsumer reserve) {
         if (body.length == 0 || Arrays.equals(body, NULL) || Arrays.equals(body, UNDEFINED)) {
             return new Fields(MAPPER.createObjectNode());
@@ -126,7 +126,7 @@ public final class Json {
         }
     }
 
-    /** Lists of pairs as the objects that they stand for, throughout: some versions of RabbitMQ export such. */
+    /** Replaces lists of key-value pairs by objects, recursively. Some versions of RabbitMQ export such lists. */
     public static JsonNode withoutPairs(JsonNode node) {
         if (node.isArray() && !node.isEmpty() && allArePairs(node)) {
             ObjectNode object = MAPPER.createObjectNode();
@@ -149,7 +149,7 @@ public final class Json {
         return true;
     }
 
-    /** JSON that was written here. */
+    /** Parses JSON that the broker itself has written, and that is therefore valid. */
     public static JsonNode node(String text) {
         try {
             return MAPPER.readTree(text);
@@ -158,12 +158,12 @@ public final class Json {
         }
     }
 
-    /** A document as maps, lists, numbers and texts; null: there is none. */
+    /** Converts a JSON tree to maps, lists, numbers and strings. Null stays null. */
     public static @Nullable Object plain(@Nullable JsonNode node) {
         return node == null ? null : MAPPER.convertValue(node, Object.class);
     }
 
-    /** A table as JSON; what JSON has no type for becomes text. */
+    /** Converts a field table to JSON. Values for which JSON has no type become strings. */
     public static Map<String, @Nullable Object> of(FieldTable table) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         table.toMap().forEach((name, value) -> map.put(name, value(value)));
@@ -188,9 +188,9 @@ public final class Json {
     }
 
     /**
-     * A JSON object as a table.
+     * Converts a JSON object to a field table.
      *
-     * @throws HttpError 400 when it cannot be one
+     * @throws HttpError 400 if a field table cannot hold its contents
      */
     static FieldTable table(JsonNode object) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();

@@ -1,11 +1,14 @@
 package io.jumpmq.management.http;
 
-/** How fast something has to come or go at least: at once or slowly, but not for ever. A core: it is told the time. */
+/**
+ * The minimum transfer rate for a request or response, so that a slow client cannot hold a connection for ever. It
+ * reads no clock; the caller passes the time.
+ */
 final class MinimumRate {
-    /** Nothing need come or go for so long. */
+    /** The time before any bytes are required. */
     static final long GRACE_MILLIS = 10_000;
 
-    /** After that, 64 KiB a second. */
+    /** The required rate after that time, about 64 KiB a second. */
     static final long MIN_BYTES_PER_MILLI = 64;
 
     private final long sinceMillis;
@@ -14,7 +17,7 @@ final class MinimumRate {
         this.sinceMillis = sinceMillis;
     }
 
-    /** Whether it has taken too long for what has come or gone by now. */
+    /** Whether the bytes transferred so far are too few for the elapsed time. */
     boolean isTooSlow(long bytes, long nowMillis) {
         return nowMillis - sinceMillis > GRACE_MILLIS + bytes / MIN_BYTES_PER_MILLI;
     }

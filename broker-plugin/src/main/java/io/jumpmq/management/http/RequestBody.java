@@ -12,7 +12,10 @@ import org.xnio.ChannelListener;
 import org.xnio.IoUtils;
 import org.xnio.channels.StreamSourceChannel;
 
-/** The body of a request, taken in on the I/O thread as it comes, and no more of it at a time than is fair to others. */
+/**
+ * Reads a request's body on the I/O thread as it arrives. It reads a limited amount per turn, to be fair to other
+ * connections.
+ */
 final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private static final int READS_PER_TURN = 4;
 
@@ -34,7 +37,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         return receivedBytes;
     }
 
-    /** Starts; then either of them is called, as handlers of requests are. */
+    /** Starts reading. One of the two callbacks is later called as an Undertow request handler. */
     void receive(Runnable onWhole, Consumer<HttpError> onFailure) {
         whole = onWhole;
         failed = onFailure;
@@ -47,7 +50,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         });
     }
 
-    /** The answer was sent without it: throws away what still comes, up to {@code max} bytes, and ends the exchange. */
+    /** Discards up to {@code max} further bytes of the body after the response was sent, and ends the exchange. */
     void ignore(int max) {
         maxBytes = max;
         receivedBytes = 0;
@@ -79,7 +82,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         }
     }
 
-    /** Whether that was the last of it. */
+    /** Reads what has arrived, and returns whether the body is complete. */
     private boolean readSome(StreamSourceChannel source) throws IOException {
         try (PooledByteBuffer pooled =
                 exchange.getConnection().getByteBufferPool().allocate()) {
@@ -94,7 +97,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                 take(buffer.flip());
             }
         }
-        source.resumeReads(); // There may be more already, but others are to have their turn.
+        source.resumeReads(); // More may have arrived, but other connections go first.
         return false;
     }
 

@@ -16,15 +16,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Shares a few threads among users. A free thread serves the user who has the fewest requests running, and such users
- * take turns. One user who is not an administrator gets half of the threads and half of the waiting places at most.
- * Any thread.
+ * take turns. One user who is not an administrator gets at most half of the threads and half of the waiting requests.
+ * Thread-safe.
  */
 public final class RequestScheduler {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
 
     private record Owner(String name, boolean isLimited) {}
 
-    /** One owner's requests. */
+    /** The running and waiting requests of one user, or of the node itself. */
     private static final class Requests {
         final Queue<Runnable> waiting = new ArrayDeque<>();
         int running;
@@ -36,7 +36,7 @@ public final class RequestScheduler {
     private final int threads;
     private final int maxWaiting;
 
-    /** Those with requests, the one that was served last at the end. */
+    /** The owners that have requests. The most recently served one is last. */
     private final Map<Owner, Requests> owners = new LinkedHashMap<>();
 
     private int running;
@@ -48,7 +48,10 @@ public final class RequestScheduler {
         this.maxWaiting = maxWaiting;
     }
 
-    /** Runs a user's requests, or with null the node's own work. It rejects a task if too many wait. */
+    /**
+     * An executor for a user's requests, or for the node's own work if the user is null. It rejects a task if too many
+     * wait.
+     */
     public Executor executor(@Nullable Principal user) {
         Owner owner = user == null
                 ? new Owner("", false)

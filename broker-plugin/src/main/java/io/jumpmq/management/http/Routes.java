@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Which request is answered by what. Paths are templates below {@code /api}, as {@code /queues/{vhost}/{name}}. */
+/** The routing table of the API. Paths are templates below {@code /api}, such as {@code /queues/{vhost}/{name}}. */
 public final class Routes {
-    /** Of a body that describes one thing. */
+    /** The size limit of a body that describes one object. */
     static final int SMALL_BODY = 1 << 20;
 
     private static final String API = "/api";
@@ -22,17 +22,17 @@ public final class Routes {
     private final Map<String, Route> routes = new LinkedHashMap<>();
 
     /**
-     * How a request is answered.
+     * How a request is handled.
      *
-     * @param gate refuses who may not do this, as far as the head of the request tells, before the body is read; cheap
-     * @param maxBodyBytes of the body
-     * @param cheap whether the answer takes no time worth mentioning and waits for nothing
-     * @param changes whether it may change something
+     * @param gate a cheap authorization check on the request's path and headers, which runs before the body is read
+     * @param maxBodyBytes the size limit of the body
+     * @param cheap whether the handler is quick and never blocks
+     * @param changes whether the handler may change something
      */
     public record Route(
             Consumer<Call> gate, int maxBodyBytes, boolean cheap, boolean changes, Function<Call, Answer> answer) {}
 
-    /** Routes whose answers {@code shell} fetches and sends. */
+    /** Creates an empty table. {@code shell} turns each route into an Undertow handler. */
     public Routes(Function<Route, HttpHandler> shell) {
         this.shell = shell;
     }
@@ -42,7 +42,7 @@ public final class Routes {
                 .add(Methods.HEAD, path, withoutBody(answer, false, false));
     }
 
-    /** What is answered at once, whatever else is being done. */
+    /** Adds a cheap GET route, which is answered at once without waiting behind other requests. */
     public Routes check(String path, Function<Call, Answer> answer) {
         return add(Methods.GET, path, withoutBody(answer, true, false))
                 .add(Methods.HEAD, path, withoutBody(answer, true, false));
@@ -56,17 +56,17 @@ public final class Routes {
         return add(Methods.POST, path, new Route(gate, SMALL_BODY, false, true, answer));
     }
 
-    /** As {@link #put}, of something that may be large. */
+    /** As {@link #put}, with a body that may be large. */
     public Routes putLarge(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
         return add(Methods.PUT, path, new Route(gate, HttpThreads.LARGEST_BODY, false, true, answer));
     }
 
-    /** As {@link #post}, of something that may be large. */
+    /** As {@link #post}, with a body that may be large. */
     public Routes postLarge(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
         return add(Methods.POST, path, new Route(gate, HttpThreads.LARGEST_BODY, false, true, answer));
     }
 
-    /** A question that takes a body: as {@link #post}, but nothing changes. */
+    /** Adds a POST route that changes nothing: a query that needs a body. */
     public Routes ask(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
         return add(Methods.POST, path, new Route(gate, SMALL_BODY, false, false, answer));
     }
@@ -85,7 +85,7 @@ public final class Routes {
         return add(Methods.DELETE, path, new Route(gate, SMALL_BODY, false, true, answer));
     }
 
-    /** If there is a body, it is of no use; the answer itself tells who may have it. */
+    /** A route that ignores any body. It has no gate, so its handler must check the user's permissions. */
     private static Route withoutBody(Function<Call, Answer> answer, boolean cheap, boolean changes) {
         return new Route(call -> {}, SMALL_BODY, cheap, changes, answer);
     }
@@ -96,12 +96,12 @@ public final class Routes {
         return this;
     }
 
-    /** Every route: method, space, template of the path. */
+    /** All routes, each as its method, a space and its path template. */
     public List<String> all() {
         return List.copyOf(routes.keySet());
     }
 
-    /** What changes something: method, space, template of the path. */
+    /** The routes that may change something, in the format of {@link #all}. */
     public List<String> changing() {
         return routes.entrySet().stream()
                 .filter(route -> route.getValue().changes)

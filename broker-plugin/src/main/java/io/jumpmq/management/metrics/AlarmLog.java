@@ -21,7 +21,7 @@ public final class AlarmLog implements AutoCloseable {
 
     private static final Logger DROPS = LoggerFactory.getLogger("jumpmq.drops");
 
-    /** Alarms may come and go within milliseconds: the log has better things to tell than each of these. */
+    /** The polling interval. Alarms can start and end within milliseconds, and logging each one would flood the log. */
     private static final long LOOK_MILLIS = 500;
 
     private static final long REVIEW_SECONDS = 2;
@@ -36,11 +36,11 @@ public final class AlarmLog implements AutoCloseable {
         return thread;
     });
 
-    /** Those that are on, as far as the log knows. */
+    /** The alarms whose start has been logged, but not their end. */
     private final Set<Congestion> told = EnumSet.noneOf(Congestion.class);
 
-    /** Begins to look. */
-    @SuppressWarnings("FutureReturnValueIgnored") // It ends with the timer.
+    /** Starts polling. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The tasks end with the timer.
     public AlarmLog(Node node) {
         this.node = node;
         this.drops = new DropLog(
@@ -65,7 +65,7 @@ public final class AlarmLog implements AutoCloseable {
         tell(alarms, Congestion.DISK, "free in " + node.dataDirectory(), "disk_free_limit");
     }
 
-    /** Tells of one that has begun or ended. */
+    /** Logs an alarm if it has started or ended since the last poll. */
     private void tell(Set<Congestion> alarms, Congestion alarm, String what, String setting) {
         boolean begins = alarms.contains(alarm);
         if (begins ? !told.add(alarm) : !told.remove(alarm)) {

@@ -10,7 +10,7 @@ import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
 import java.util.List;
 
-/** Metrics of how the nodes stand to each other, as this one sees it. */
+/** Metrics of the cluster's members and links, as this node sees them. */
 final class ClusterMetrics {
     private final Cluster cluster;
     private final QueuePlacement placement;

@@ -6,7 +6,7 @@ import io.jumpmq.management.node.Node;
 import java.util.Comparator;
 import java.util.List;
 
-/** The deduplication windows of the queues that this node leads. */
+/** Metrics of the deduplication windows of the queues that this node leads. */
 record DeduplicationMetrics(Node node) {
     /** The oldest queues get series, so that the set is stable between scrapes. */
     private static final int MAX_QUEUES = 1000;

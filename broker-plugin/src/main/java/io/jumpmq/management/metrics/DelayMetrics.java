@@ -4,7 +4,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.node.Node;
 
-/** The pending messages of the delayed exchanges whose holding queues run on this node. */
+/** Metrics of the pending messages of the delayed exchanges whose holding queues run on this node. */
 record DelayMetrics(Node node) {
     void addTo(MetricFamilies families) {
         int left = ObjectMetrics.MAX_OBJECTS;

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import org.slf4j.event.Level;
 
-/** Logs dropped messages: for each reason the first at once, and the rest as one line per interval. For one thread at a time. */
+/** Logs dropped messages: for each reason the first at once, and the rest as one line per interval. Not thread-safe. */
 final class DropLog {
     private static final long FAULT_INTERVAL_MILLIS = 10_000;
     private static final long RULE_INTERVAL_MILLIS = 60_000;

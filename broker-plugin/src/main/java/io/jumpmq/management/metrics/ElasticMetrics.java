@@ -6,7 +6,10 @@ import io.jumpmq.management.node.Node;
 import java.util.Comparator;
 import java.util.List;
 
-/** The elastic queues that this node leads. No series is per member: anonymous members have a new id each time. */
+/**
+ * Metrics of the elastic queues that this node leads. There is no series per member, because an anonymous member gets a
+ * new id each time it joins.
+ */
 final class ElasticMetrics {
     /** The oldest queues get series, so that the set is stable between scrapes. */
     private static final int MAX_QUEUES = 1000;

@@ -9,7 +9,7 @@ import io.jumpmq.metrics.SocketCounters;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** What the loops of a node have counted, summed up. */
+/** Sums counters over all event loops of a node. */
 final class LoopTotals {
     private final List<Loop> loops;
     private final BrokerCounters counters;
@@ -19,22 +19,22 @@ final class LoopTotals {
         this.counters = counters;
     }
 
-    /** Of all channels. */
+    /** The sum of a channel counter. */
     long channels(ToLongFunction<ChannelCounters> of) {
         return loops.stream().map(counters::channels).mapToLong(of).sum();
     }
 
-    /** Of deliveries from quorum queues, or from all others. */
+    /** The sum of a delivery counter, either for quorum queues or for all other queues. */
     long deliveries(boolean quorum, ToLongFunction<DeliveryCounters> of) {
         return channels(channel -> of.applyAsLong(channel.of(quorum)));
     }
 
-    /** Of all sockets. */
+    /** The sum of a socket counter. */
     long sockets(ToLongFunction<SocketCounters> of) {
         return loops.stream().map(counters::sockets).mapToLong(of).sum();
     }
 
-    /** Of messages that died. */
+    /** The sum of a dead-letter counter. */
     long deaths(ToLongFunction<DeathCounters> of) {
         return loops.stream().map(counters::deaths).mapToLong(of).sum();
     }

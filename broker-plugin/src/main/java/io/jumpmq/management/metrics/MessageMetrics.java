@@ -9,7 +9,7 @@ import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
 import java.util.function.ToLongFunction;
 
-/** What has become of messages, by protocol and type of queue: what RabbitMQ calls global counters. */
+/** RabbitMQ's global counters: message counts by protocol and queue type. */
 final class MessageMetrics {
     private static final String PROTOCOL = "amqp091";
     private static final String CLASSIC = "rabbit_classic_queue";
@@ -83,7 +83,10 @@ final class MessageMetrics {
         }
     }
 
-    /** As RabbitMQ, with what was dropped because there was no dead-letter exchange: the strategy is disabled then. */
+    /**
+     * The dead-letter counters. As in RabbitMQ, messages that were dropped for lack of a dead-letter exchange count
+     * under the strategy {@code disabled}.
+     */
     private void deaths(MetricFamilies families) {
         for (DeathReason reason : DeathReason.values()) {
             for (Strategy strategy : Strategy.values()) {

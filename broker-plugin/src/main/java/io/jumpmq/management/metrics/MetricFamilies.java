@@ -13,19 +13,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Metric families in the making; values of one name, with different labels, belong together. */
+/** Collects the metric families of one scrape. Values with the same name and different labels form one family. */
 final class MetricFamilies {
     private final String prefix;
     private final Map<String, GaugeSnapshot.Builder> gauges = new LinkedHashMap<>();
     private final Map<String, CounterSnapshot.Builder> counters = new LinkedHashMap<>();
     private final List<MetricSnapshot> others = new ArrayList<>();
 
-    /** Families whose names begin like this. */
+    /** Creates an empty collection whose metric names begin with this prefix. */
     MetricFamilies(String prefix) {
         this.prefix = prefix;
     }
 
-    /** A value that goes up and down. */
+    /** Adds a gauge. */
     void gauge(String name, String help, Number value, String... labels) {
         gauges.computeIfAbsent(
                         name,
@@ -36,7 +36,7 @@ final class MetricFamilies {
                         .build());
     }
 
-    /** A value that only grows; {@code _total} is added to its name. */
+    /** Adds a counter; {@code _total} is appended to its name. */
     void counter(String name, String help, Number value, String... labels) {
         counters.computeIfAbsent(
                         name,
@@ -47,7 +47,7 @@ final class MetricFamilies {
                         .build());
     }
 
-    /** Labels for others to join on; {@code _info} is added to the name. */
+    /** Adds an info metric, whose labels queries can join on; {@code _info} is appended to its name. */
     void info(String name, String help, String... labels) {
         others.add(InfoSnapshot.builder()
                 .name(prefix + name)
@@ -59,10 +59,10 @@ final class MetricFamilies {
     }
 
     /**
-     * How often something was of which size.
+     * Adds a histogram.
      *
-     * @param bounds the greatest of each size
-     * @param counts how many were no greater, and greater than the bound before
+     * @param bounds the inclusive upper bound of each bucket
+     * @param counts the number of observations in each bucket, not cumulative
      */
     void histogram(String name, String help, List<Double> bounds, List<Long> counts, double sum, String... labels) {
         others.add(HistogramSnapshot.builder()

@@ -12,8 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's metrics: RabbitMQ's names with RabbitMQ's labels, so that its dashboards show them, and our own about rings,
- * loops and memory. One per queue or connection only where that was asked for, and never more than a bound.
+ * The node's metrics. They include RabbitMQ's names and labels, so that its dashboards work, and JumpMQ's own metrics
+ * of rings, loops and memory. Series for single queues or connections appear only on request, and their number is
+ * limited.
  */
 final class Metrics {
     private static final String RABBITMQ = "rabbitmq_";
@@ -56,7 +57,7 @@ final class Metrics {
         this.stores = node.dataDirectory() != null;
     }
 
-    /** What {@code /metrics} tells: sums over all queues, channels, connections. */
+    /** The metrics of {@code /metrics}: sums over all queues, channels and connections. */
     MetricSnapshots aggregated() {
         MetricFamilies rabbit = ofNode("aggregated");
         totals.addTo(rabbit);
@@ -66,7 +67,7 @@ final class Metrics {
         return both(rabbit, own());
     }
 
-    /** What {@code /metrics/per-object} tells. */
+    /** The metrics of {@code /metrics/per-object}. */
     MetricSnapshots perObject() {
         MetricFamilies rabbit = ofNode("per-object");
         messages.addTo(rabbit);
@@ -79,7 +80,10 @@ final class Metrics {
         return both(rabbit, own);
     }
 
-    /** What {@code /metrics/detailed} tells: these families, of these virtual hosts. */
+    /**
+     * The metrics of {@code /metrics/detailed}: the given families, for the given virtual hosts or for all if that is
+     * null.
+     */
     MetricSnapshots detailed(Collection<String> families, @Nullable Collection<String> vhosts) {
         MetricFamilies detailed = new MetricFamilies(RABBITMQ + "detailed_");
         objects.addTo(detailed, Set.copyOf(families), vhost -> vhosts == null || vhosts.contains(vhost));
@@ -95,7 +99,7 @@ final class Metrics {
         return rabbit;
     }
 
-    /** Our own, about rings, the store and loops. */
+    /** JumpMQ's own metrics, such as those of rings, the store and loops. */
     private MetricFamilies own() {
         MetricFamilies own = new MetricFamilies(JUMPMQ);
         rings.addTo(own);

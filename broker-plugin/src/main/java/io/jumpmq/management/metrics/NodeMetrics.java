@@ -9,7 +9,7 @@ import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.metrics.NodeCounters;
 import java.util.Set;
 
-/** Metrics of the node as a whole: what it is, takes and has seen come and go. */
+/** Metrics of the node as a whole: its identity, its resource use and its churn. */
 final class NodeMetrics {
     private static final String AMQP = "amqp091";
     private static final double NANOS = 1e9;
@@ -22,7 +22,7 @@ final class NodeMetrics {
         this.sums = sums;
     }
 
-    /** Who tells, and at which endpoint. */
+    /** Adds the info metrics that identify the node, its build and the scraped endpoint. */
     void identity(MetricFamilies families, String endpoint) {
         families.info(
                 "identity",
@@ -54,7 +54,7 @@ final class NodeMetrics {
                 node.version());
     }
 
-    /** As RabbitMQ's. */
+    /** Adds the families that RabbitMQ also has. */
     void addTo(MetricFamilies families) {
         process(families);
         churn(families);
@@ -121,7 +121,7 @@ final class NodeMetrics {
         families.counter("auth_attempts_failed", "Failed logins", events.of(refused), "protocol", protocol);
     }
 
-    /** Our own, about loops and memory. */
+    /** Adds JumpMQ's own families for loops and memory. */
     void addOwnTo(MetricFamilies families) {
         families.counter(
                 "consumers_timed_out",

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Queues, connections and channels one by one, and never more than a bound. */
+/** Metrics of single queues, connections and channels, up to a maximum number of objects. */
 final class ObjectMetrics {
     static final int MAX_OBJECTS = 50_000;
 
@@ -23,7 +23,7 @@ final class ObjectMetrics {
         this.statistics = statistics;
     }
 
-    /** Adds the families that are wanted, by the names that RabbitMQ has for groups of them. */
+    /** Adds the requested families. {@code wanted} has RabbitMQ's names for groups of families. */
     void addTo(MetricFamilies families, Set<String> wanted, Predicate<String> vhosts) {
         boolean coarse = wanted.contains("queue_coarse_metrics") || wanted.contains("queue_metrics");
         boolean consumers = wanted.contains("queue_consumer_count") || wanted.contains("queue_metrics");

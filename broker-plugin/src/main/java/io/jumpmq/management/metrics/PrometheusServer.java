@@ -40,7 +40,7 @@ import org.xnio.channels.AcceptingChannel;
  * probes for orchestrators ({@code /health/live}, {@code /health/ready}). Probes do not wait behind scrapes.
  */
 public final class PrometheusServer implements AutoCloseable {
-    /** Scrapes that are carried out at a time, and those that wait for their turn. */
+    /** The limits on running and waiting scrapes. */
     private static final int MAX_AT_ONCE = 2;
 
     private static final int MAX_WAITING = 32;
@@ -59,9 +59,9 @@ public final class PrometheusServer implements AutoCloseable {
     private final List<AcceptingChannel<? extends StreamConnection>> servers = new ArrayList<>();
 
     /**
-     * A server that does not listen yet.
+     * Creates a server that does not listen yet.
      *
-     * @param path where the metrics are
+     * @param path the URL path of the metrics
      */
     public PrometheusServer(HttpThreads threads, String path) {
         this.threads = threads;
@@ -75,13 +75,13 @@ public final class PrometheusServer implements AutoCloseable {
         new GcMetrics().bindTo(registry);
     }
 
-    /** Tells of this node from now on. */
+    /** Serves the metrics of this node from now on. */
     public void serve(Node node) {
         metrics = new Metrics(node, new Statistics(node));
         whyNotServing = node::whyNotServing;
     }
 
-    /** The broker is stopped: there is nothing to tell. */
+    /** Stops serving metrics while the broker is stopped. */
     public void pause() {
         metrics = null;
         whyNotServing = () -> STOPPED;
@@ -98,9 +98,9 @@ public final class PrometheusServer implements AutoCloseable {
     /**
      * Starts to listen at one more address.
      *
-     * @param tls null: plainly
+     * @param tls null for plain HTTP
      * @return the port
-     * @throws IOException when the address cannot be had
+     * @throws IOException if the address cannot be bound
      */
     public int listen(InetSocketAddress address, @Nullable Https tls) throws IOException {
         AcceptingChannel<? extends StreamConnection> started = threads.listen(address, tls, memory, this::onRequest);
@@ -167,7 +167,7 @@ public final class PrometheusServer implements AutoCloseable {
         try {
             return URLDecoder.decode(value, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            return value; // Then no virtual host has this name.
+            return value; // An undecodable value matches no virtual host.
         }
     }
 

@@ -41,7 +41,7 @@ final class QueueMetrics {
         families.counter("queue_messages_published", "Messages published to queues", published, labels);
     }
 
-    /** Also the families that exist only for the whole node. */
+    /** Adds the totals of the whole node, including the families that single queues do not have. */
     void addTotals() {
         addAll();
         gauge("messages_ready_bytes", "Body bytes of ready messages", QueueFigures::readyBytes);

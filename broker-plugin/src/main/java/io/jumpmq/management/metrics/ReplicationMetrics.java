@@ -51,7 +51,7 @@ final class ReplicationMetrics {
         addLatencyTo(families);
     }
 
-    /** The mean since the scrape before; it keeps its value while nothing is written. */
+    /** Adds the mean commit latency since the previous scrape. It keeps its value while nothing is written. */
     synchronized void addLatencyTo(MetricFamilies families) {
         ReplicationStatus.Totals totals = placement.replication().totals();
         if (totals.commits() > commits) {
@@ -91,7 +91,7 @@ final class ReplicationMetrics {
         families.gauge("raft_snapshot_index", "The commit index: no log is kept beside the store", committed, labels);
     }
 
-    /** Our own families for each quorum queue with a replica here. */
+    /** JumpMQ's own families for each quorum queue with a replica on this node. */
     void addQueuesTo(MetricFamilies families) {
         ReplicaHealth health = new ReplicaHealth(node);
         NodeId self = node.cluster().self();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Metrics of rings and of their destinations. */
 final class RingMetrics {
-    /** Destinations of rings, in all, that get series of their own. */
+    /** The most destinations, over all rings, that get their own series. */
     private static final int MAX_MEMBERS = 1000;
 
     private final Node node;

@@ -18,7 +18,7 @@ final class StoreMetrics {
         this.messages = messages;
     }
 
-    /** What RabbitMQ tells of its files, as far as it has a meaning here. */
+    /** Adds those of RabbitMQ's I/O families that apply to JumpMQ. */
     void addTo(MetricFamilies families) {
         StoreFigures store = messages.figures();
         operations(
@@ -44,7 +44,7 @@ final class StoreMetrics {
         families.counter("io_" + name + "_time_seconds", help + ", time taken", operations.nanos() / NANOS);
     }
 
-    /** Our own, about what is stored. */
+    /** Adds JumpMQ's own families for the stored data. */
     void addOwnTo(MetricFamilies families) {
         StoreFigures store = messages.figures();
         families.gauge("store_segments", "Message segment files", store.segments());

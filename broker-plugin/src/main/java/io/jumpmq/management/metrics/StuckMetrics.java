@@ -4,7 +4,10 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.StuckQueue;
 
-/** Stuck keys, for the elastic queues that this node leads and for others while they have any. No key is a label. */
+/**
+ * Metrics of stuck keys: always for the elastic queues that this node leads, and for its other queues while they have
+ * stuck keys. Keys never appear as labels.
+ */
 final class StuckMetrics {
     private static final int MAX_QUEUES = 1000;
 

@@ -3,19 +3,19 @@ package io.jumpmq.management.node;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a node serves clients: not while it has a fault, is drained, or pauses in a minority. None of these ends
- * another. Any thread; readers never wait.
+ * Whether a node serves clients. It does not while it has a fault, is drained, or is paused in a minority. These three
+ * causes are independent: ending one does not end another. Thread-safe; readers never block.
  */
 public final class Availability {
-    /** Carries it out. */
+    /** Applies changes of availability to the node. */
     public interface Listener {
-        /** Clients are to be sent away, and none let in. Must not wait. */
+        /** Closes the client connections and refuses new ones. Must not block. */
         void pause(String reason);
 
-        /** Clients are to be let in again. Must not wait. */
+        /** Accepts clients again. Must not block. */
         void resume();
 
-        /** Another node is to lead, if this one does. May wait for that. */
+        /** Hands this node's leadership to another node, if it has any. May block until that is done. */
         void handOver();
     }
 
@@ -25,18 +25,21 @@ public final class Availability {
     private volatile String fault = "";
     private String announced = "";
 
-    /** Who is told from now on. */
+    /** Sets the listener. */
     public void listen(Listener told) {
         listener = told;
     }
 
-    /** Sets whether the node has to pause because it reaches too few others. Returns whether that is a change. */
+    /**
+     * Sets whether the node must pause because it reaches too few other nodes. Returns whether that changed its
+     * availability.
+     */
     public synchronized boolean pauseInMinority(boolean pauses) {
         isInMinority = pauses;
         return announce();
     }
 
-    /** Sets why the node is unable to serve; empty if it is able. Returns whether that is a change. */
+    /** Sets why the node cannot serve, or an empty string if it can. Returns whether that changed its availability. */
     public synchronized boolean setFault(String reason) {
         fault = reason;
         return announce();
@@ -49,7 +52,7 @@ public final class Availability {
         }
         Listener told = listener;
         if (told != null) {
-            told.handOver(); // Without the lock, since it waits.
+            told.handOver(); // Outside the lock, since it blocks.
         }
     }
 
@@ -62,7 +65,7 @@ public final class Availability {
         return isDrained;
     }
 
-    /** Why the node serves no clients; empty: it does. */
+    /** Why the node serves no clients, or an empty string if it serves them. */
     public String whyNot() {
         String reason = fault;
         if (!reason.isEmpty()) {
