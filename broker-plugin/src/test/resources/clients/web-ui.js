@@ -1024,12 +1024,14 @@ const scenarios = {
     assert.deepStrictEqual((await api('GET', ['parameters', 'shovel', '/', 'archive'])).value, {
       'src-uri': 'amqp://', 'src-queue': 'from', 'dest-uri': `amqp://mover:${encodeURIComponent(password)}@`, 'dest-queue': 'to', 'ack-mode': 'on-confirm',
     });
-    await row('archive').waitFor();
+    await row('archive').locator('.badge.good', {hasText: 'running'}).waitFor();
+    await row('archive').locator('[data-label="Forwarded"]', {hasText: /^1$/}).waitFor();
+    await save('refused', 'sesame');
+    await row('refused').locator('.reason').waitFor();
     assert.strictEqual(await showsPassword(page), false);
     await page.screenshot({path: path.join(shots, 'shovels-1280.png'), fullPage: true});
     await Promise.all([page.waitForResponse(/archive\/restart$/), press(page, 'Restart archive')]);
     await page.getByText('Shovel archive is restarting.').waitFor();
-    await save('refused', 'sesame');
     await press(page, 'Delete refused…');
     await confirmByName(page, 'refused', 'Delete the shovel');
     await row('refused').waitFor({state: 'detached'});
