@@ -148,7 +148,10 @@ final class BrokerRecovery {
         return new RunningBroker(settings, loops, store, cluster, plugins, node, guard);
     }
 
-    /** Valid only before the store starts its threads; after that, use {@link RunningBroker#close}. */
+    /**
+     * Cleans up after a failed start. Call it only before the store starts its threads; after that, use {@link
+     * RunningBroker#close}.
+     */
     private static void abandon(EventLoops loops, @Nullable DiskStore store) {
         loops.close();
         if (store != null) {
@@ -222,9 +225,9 @@ final class BrokerRecovery {
     }
 
     /**
-     * Whether the catalog is to come from other nodes.
+     * Whether this node must fetch its catalog from other nodes.
      *
-     * @throws IllegalArgumentException when the data directory conflicts with the settings
+     * @throws IllegalArgumentException if the data directory conflicts with the settings
      */
     private static boolean isToJoin(JumpMq.Builder settings, NodeId self, Catalog catalog) {
         boolean isMember = catalog.cluster().founded() != null;

@@ -23,7 +23,7 @@ import java.util.Set;
  * Like a start, that code logs its warnings.
  */
 final class ConfigCheck {
-    /** Takes the place of a secret file that is not there yet. */
+    /** Replaces a secret file that does not exist yet. */
     private static final String STAND_IN_SECRET = "a stand-in that no node uses";
 
     private interface Step {
@@ -39,7 +39,7 @@ final class ConfigCheck {
         this.environment = environment;
     }
 
-    /** What would stop the start, each in a line. */
+    /** The errors that would stop the start, one line each. */
     List<String> errors() {
         errors.addAll(settings.errors());
         checkListeners();
@@ -87,7 +87,10 @@ final class ConfigCheck {
                         || b.address().getAddress().isAnyLocalAddress());
     }
 
-    /** A start creates a missing secret file if its node founds the cluster: here a stand-in keeps it from that. */
+    /**
+     * Checks the cluster settings. A start creates a missing secret file if its node founds the cluster, so the check
+     * uses a stand-in secret to avoid writing one.
+     */
     private void checkCluster() throws IOException {
         Path missing = settings.find(ClusterOptions.SECRET_FILE)
                 .map(Path::of)
@@ -109,7 +112,7 @@ final class ConfigCheck {
         }
     }
 
-    /** It is there and writable, or can be created. */
+    /** Reports an error unless the path is writable or can be created. */
     private void requireWritable(String key, Path path, boolean directory) {
         Path wanted = path.toAbsolutePath();
         Path existing = wanted;
@@ -124,7 +127,7 @@ final class ConfigCheck {
         }
     }
 
-    /** Only a catalog can judge definitions: they are imported into an empty one in memory, which has no listener. */
+    /** Imports the definitions into a broker in memory that has no listener, since only a catalog can validate them. */
     private void checkPluginsAndDefinitions() {
         JumpMq.Builder trial = ServerCommand.newBroker(settings).port(-1).threads(1);
         List<Path> files = DefinitionFiles.of(settings);
@@ -132,7 +135,7 @@ final class ConfigCheck {
                 .filter(file -> !passes(() -> trial.definitions(DefinitionFiles.read(file))))
                 .count();
         if (unreadable > 0) {
-            trial.definitions.clear(); // The others may build on those.
+            trial.definitions.clear(); // The readable files may depend on the unreadable ones.
         }
         if (!trial.definitions.isEmpty() || trial.pluginsDirectory != null) {
             trial.start().close();

@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq config}: all settings, as a file to begin with; and {@code jumpmq config check}. */
+/**
+ * {@code jumpmq config}, which prints all settings as a template for a configuration file, and {@code jumpmq config
+ * check}.
+ */
 @Command(
         name = "config",
         description = "Prints a configuration file with every setting explained, commented out.",
@@ -69,7 +72,7 @@ final class ConfigCommand implements Callable<Integer> {
         return errors.isEmpty() ? 0 : ExitCodes.USAGE;
     }
 
-    /** The warnings that a start would log are collected, and the rest of its log is dropped. */
+    /** Runs the check. It collects the warnings that a start would log, and drops all other log output. */
     static List<String> run(Supplier<List<String>> check, Set<String> warnings) {
         Logger log = (Logger) LoggerFactory.getLogger("jumpmq");
         ListAppender<ILoggingEvent> events = new ListAppender<>();

@@ -31,9 +31,9 @@ final class ContainerLimit {
     }
 
     /**
-     * The warning, if one is due.
+     * The warning, if one is needed.
      *
-     * @param root holds {@code proc} and {@code sys}
+     * @param root the directory that contains {@code proc} and {@code sys}
      * @param seenBytes the memory that Java assumes
      */
     static Optional<String> warning(Path root, long seenBytes, long heapBytes) {
@@ -66,7 +66,7 @@ final class ContainerLimit {
                     .findFirst()
                     .orElse("");
         } catch (IOException e) {
-            return ""; // Not Linux.
+            return ""; // Not on Linux.
         }
     }
 

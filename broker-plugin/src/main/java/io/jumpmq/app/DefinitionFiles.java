@@ -10,14 +10,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The definitions that the settings want imported at a start. */
+/** Finds and reads the definitions files that the settings name for import at startup. */
 final class DefinitionFiles {
     private DefinitionFiles() {}
 
     /**
-     * The file, or those of a directory in the order of their names.
+     * The configured file, or the files of the configured directory, sorted by name.
      *
-     * @throws IllegalArgumentException when the directory cannot be read
+     * @throws IllegalArgumentException if the directory cannot be read
      */
     static List<Path> of(Settings settings) {
         return settings.find(Options.DEFINITIONS)
@@ -40,16 +40,16 @@ final class DefinitionFiles {
         }
     }
 
-    /** Such as {@code .gitkeep}. */
+    /** Whether the file is hidden and empty, such as {@code .gitkeep}. */
     private static boolean isPlaceholder(Path file) {
         return String.valueOf(file.getFileName()).startsWith(".")
                 && file.toFile().length() == 0;
     }
 
     /**
-     * The content of one.
+     * Reads one file.
      *
-     * @throws IllegalArgumentException naming the file, when it cannot be read or is not a JSON object
+     * @throws IllegalArgumentException naming the file, if it cannot be read or is not a JSON object
      */
     static byte[] read(Path file) {
         try {

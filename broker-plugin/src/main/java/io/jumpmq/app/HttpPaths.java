@@ -1,9 +1,9 @@
 package io.jumpmq.app;
 
 /**
- * Where in the URLs of the HTTP servers things are.
+ * The URL paths of the HTTP servers.
  *
- * @param management what paths of the API and the web pages begin with; empty, or without a slash at the end
+ * @param management the prefix of the API and the web pages; empty, or without a trailing slash
  * @param metrics the path for Prometheus
  */
 record HttpPaths(String management, String metrics) {

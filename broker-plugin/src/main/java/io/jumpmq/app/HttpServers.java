@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The HTTP servers of a broker, those of them that are wanted. */
+/** A broker's management and Prometheus servers, as far as they are configured. */
 final class HttpServers implements AutoCloseable {
     private final HttpThreads threads;
     private final Node first;
@@ -32,7 +32,7 @@ final class HttpServers implements AutoCloseable {
         this.settings = settings;
     }
 
-    /** Starts them where they are wanted, and adds where they listen to {@code listening}. */
+    /** Starts the configured listeners, and adds them with their actual ports to {@code listening}. */
     static HttpServers start(
             Node node, Authenticator authenticator, Control control, JumpMq.Builder settings, List<Listener> listening)
             throws IOException {
@@ -70,13 +70,15 @@ final class HttpServers implements AutoCloseable {
         if (local == null) {
             return management.listen(listener.address(), https);
         }
-        local.publish(listener); // First, or a waiting command could reach the port and be refused for lack of a user.
+        local.publish(
+                listener); // Before listening, or a waiting command could reach the port without the secret and be
+                           // refused.
         int port = management.listen(listener.address(), https);
         local.publish(listener.at(port));
         return port;
     }
 
-    /** Serves another node, which has started in place of the one before. */
+    /** Serves a restarted broker's node in place of the previous one. */
     void serve(Node node, Authenticator itsAuthenticator) {
         if (management != null) {
             management.serve(node, itsAuthenticator);
@@ -87,9 +89,9 @@ final class HttpServers implements AutoCloseable {
     }
 
     /**
-     * The broker stops.
+     * Switches the servers to a stopped broker.
      *
-     * @param dormant knows its users
+     * @param dormant a stand-in for the stopped node, which knows only its users
      */
     void pause(Node dormant, Authenticator itsAuthenticator) {
         if (management != null) {

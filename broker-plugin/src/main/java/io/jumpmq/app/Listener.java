@@ -13,15 +13,15 @@ import java.nio.channels.UnresolvedAddressException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where it listens, and for what.
+ * An address to listen on, and the service that it offers.
  *
- * @param tls null: plainly
+ * @param tls null without TLS
  */
 record Listener(
         Service service,
         InetSocketAddress address,
         @Nullable Tls tls) {
-    /** What can be had at a port. */
+    /** The services that a listener can offer. */
     enum Service {
         AMQP("amqp", "amqp/ssl", Options.NO_TCP.key(), Options.NO_TLS.key()),
         MANAGEMENT(
@@ -49,9 +49,9 @@ record Listener(
     }
 
     /**
-     * Finds out whether it could listen there, while nothing has been begun yet.
+     * Checks that the address can be bound, before anything else starts.
      *
-     * @throws IOException naming the setting, when it could not
+     * @throws IOException naming the setting, if it cannot
      */
     void requireFree() throws IOException {
         boolean isIpv6 = address.getAddress() instanceof Inet6Address;
@@ -67,17 +67,17 @@ record Listener(
         }
     }
 
-    /** The name that RabbitMQ has for it. */
+    /** RabbitMQ's name for the listener's protocol. */
     String protocol() {
         return tls == null ? service.plain : service.secured;
     }
 
-    /** The same, with the port that it has been given. */
+    /** A copy with the port that was actually bound. */
     Listener at(int port) {
         return new Listener(service, new InetSocketAddress(address.getAddress(), port), tls);
     }
 
-    /** As management shows it. */
+    /** The listener as the management API shows it. */
     Node.Listener managed() {
         return new Node.Listener(
                 protocol(),
@@ -91,7 +91,7 @@ record Listener(
         return new Node.Certificates(chain.file(), chain.certificates());
     }
 
-    /** For people. */
+    /** The listener's text in the startup banner. */
     String described() {
         return described(HttpPaths.DEFAULT);
     }

@@ -18,18 +18,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the settings want a broker to listen.
+ * Derives a broker's listeners from its settings.
  *
- * @param host the address of all listeners, at the ports that the settings say; null: each has its own
+ * @param host the address for all listeners, with the ports from the settings; null if each listener has its own
+ *     address
  */
 record ListenerSettings(Settings settings, @Nullable String host) {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final String EVERYWHERE = "0.0.0.0";
 
     /**
-     * All listeners, that for AMQP without TLS first.
+     * All configured listeners, starting with plain AMQP.
      *
-     * @throws IllegalArgumentException naming the key, and the file if there is one, when there cannot be such a listener
+     * @throws IllegalArgumentException if a listener's settings are invalid; it names the key, and the file if there is
+     *     one
      */
     List<Listener> wanted() {
         return Stream.of(Listener.Service.values())
@@ -37,7 +39,7 @@ record ListenerSettings(Settings settings, @Nullable String host) {
                 .toList();
     }
 
-    /** Those of one service. */
+    /** The configured listeners of one service. */
     List<Listener> wanted(Listener.Service service) {
         return switch (service) {
             case AMQP -> amqp();
@@ -59,7 +61,7 @@ record ListenerSettings(Settings settings, @Nullable String host) {
         return wanted;
     }
 
-    /** Addresses that were named take the place of the one that holds when nobody names any. */
+    /** The configured addresses. Named listeners replace the default one, unless that is set explicitly too. */
     private List<Address> addresses(Option<String> none, Option<Address> first, Option<Address> more) {
         if (settings.find(none).isPresent()) {
             return List.of();
@@ -73,7 +75,10 @@ record ListenerSettings(Settings settings, @Nullable String host) {
         return all;
     }
 
-    /** Without TLS, HTTP gives way to that with TLS, unless somebody has said where it is. */
+    /**
+     * The listeners of an HTTP service. A TLS listener replaces the plain one, unless the plain one is configured
+     * explicitly.
+     */
     private List<Listener> http(Listener.Service service, HttpOptions options) {
         List<Listener> wanted = new ArrayList<>();
         boolean isSecured = isWanted(options.tlsPort())

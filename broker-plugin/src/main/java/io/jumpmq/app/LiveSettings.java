@@ -13,10 +13,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The settings of a running broker: what it was started with, and what operators have changed since, until it starts again. */
+/**
+ * The settings of a running broker: those that it started with, and operators' changes, which last until it restarts.
+ */
 final class LiveSettings {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
-    /** What messages may take at most of the heap, whatever is set: the rest has to fit, too. */
+    /** The largest share of the heap that messages may use, whatever is configured. The broker needs the rest. */
     private static final double MAX_HEAP_SHARE = 0.9;
 
     private final Settings started;
@@ -26,29 +28,29 @@ final class LiveSettings {
         this.started = started;
     }
 
-    /** By key. */
+    /** All settings, by key. */
     Map<String, String> all() {
         Map<String, String> all = new LinkedHashMap<>(started.described());
         all.putAll(changed);
         return all;
     }
 
-    /** The keys of those that somebody has set. */
+    /** The keys of the settings that were set explicitly. */
     Set<String> chosen() {
         Set<String> keys = new HashSet<>(started.chosen());
         keys.addAll(changed.keySet());
         return keys;
     }
 
-    /** The broker has started again. */
+    /** Forgets the operators' changes when the broker restarts. The log level belongs to the process, so it stays. */
     void forget() {
         changed.keySet().removeIf(key -> !key.equals(Options.LOG_DEFAULT_LEVEL.key()));
     }
 
     /**
-     * Changes one.
+     * Changes one setting.
      *
-     * @throws IllegalArgumentException when it cannot be changed while the broker runs, or to that
+     * @throws IllegalArgumentException if it cannot be changed while the broker runs, or the value is invalid
      */
     void set(Node node, String key, String value) {
         long heap = Runtime.getRuntime().maxMemory();

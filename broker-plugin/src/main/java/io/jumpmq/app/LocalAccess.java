@@ -23,7 +23,7 @@ final class LocalAccess implements AutoCloseable {
     private final LocalLogin login;
     private final Set<Path> published = new HashSet<>();
 
-    @SuppressWarnings("AddressSelection") // Commands must find it, whichever IP version their JVM prefers.
+    @SuppressWarnings("AddressSelection") // A fixed address, whichever IP version a command's JVM prefers.
     LocalAccess(ManagementServer server, String prefix, LocalLoginFiles files) throws IOException {
         byte[] random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);
@@ -33,7 +33,7 @@ final class LocalAccess implements AutoCloseable {
         this.login = new LocalLogin(ProcessHandle.current().pid(), port, prefix, secret);
     }
 
-    /** Writes the files for a management listener, unless they are written or its port is not chosen yet. */
+    /** Writes the login files for a management listener, unless they exist already or its port is not chosen yet. */
     void publish(Listener listener) {
         if (listener.address().getPort() == 0) {
             return;
@@ -59,7 +59,8 @@ final class LocalAccess implements AutoCloseable {
             try {
                 Files.deleteIfExists(file);
             } catch (IOException e) {
-                LOG.debug("Cannot delete {}: {}", file, e.toString()); // Its secret is no longer valid.
+                LOG.debug(
+                        "Cannot delete {}: {}", file, e.toString()); // Harmless: the file's secret is no longer valid.
             }
         }
     }

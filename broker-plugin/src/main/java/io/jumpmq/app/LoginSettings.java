@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** How the settings let clients log in. */
+/** Derives the login mechanisms and authentication backends from the settings. */
 final class LoginSettings {
     private static final String NOBODY = "none";
 
@@ -29,7 +29,11 @@ final class LoginSettings {
         static final Backends INTERNAL = new Backends(List.of(Backend.INTERNAL), List.of(Backend.INTERNAL));
     }
 
-    /** Throws {@link IllegalArgumentException} when OAuth 2 is listed, and its settings cannot be used. */
+    /**
+     * Builds the configured backends.
+     *
+     * @throws IllegalArgumentException if OAuth 2 is listed and its settings are invalid
+     */
     static Backends backends(Settings settings) {
         Map<AuthBackend, Backend> built = new EnumMap<>(Map.of(AuthBackend.INTERNAL, Backend.INTERNAL));
         Function<AuthBackend, Backend> build =

@@ -14,7 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The one entry point of the jar. */
+/** The jar's only entry point. */
 public final class Main {
     private Main() {}
 
@@ -26,7 +26,10 @@ public final class Main {
         System.exit(run(console, arguments));
     }
 
-    /** Nodes come back at new addresses, and the JVM would remember an old one for 30 s. It reads these once, at its first lookup. */
+    /**
+     * Shortens the DNS cache, because nodes can return at new addresses and the JVM would keep an old one for 30 s. The
+     * JVM reads these properties once, at its first lookup.
+     */
     private static void shortenDnsCache() {
         Security.setProperty("networkaddress.cache.ttl", "1");
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
@@ -45,7 +48,10 @@ public final class Main {
         return commands;
     }
 
-    /** Whatever goes wrong, the process ends: the broker's threads alone would keep it, its ports and its directory. */
+    /**
+     * Runs the command and returns its exit code, even after an {@link Error}. Otherwise the broker's threads would
+     * keep the process alive, with its ports and its data directory.
+     */
     private static int run(Console console, String[] arguments) {
         try {
             return JumpMqCommand.runProcess(console, commands(console), arguments);
@@ -56,7 +62,7 @@ public final class Main {
         }
     }
 
-    /** A broker for the demo, which does not want to read of each connection. */
+    /** Starts a broker for the demo, and logs only warnings, so that connections do not clutter its output. */
     private static DemoCommand.Embedded embedded() {
         ConsoleLog.limit(Level.WARN);
         JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start();

@@ -43,7 +43,11 @@ final class OAuthSettings {
         this.providerSections = OAuthOptions.sections(root, OAuthOptions.PROVIDERS);
     }
 
-    /** Throws {@link IllegalArgumentException}, naming the setting, when one cannot be used. */
+    /**
+     * Builds the backend.
+     *
+     * @throws IllegalArgumentException naming the setting, if one is invalid
+     */
     static Backend.Tokens backend(Settings settings, Clock clock) {
         return new TokenBackend(new OAuthSettings(settings, clock).servers(), clock);
     }
@@ -81,7 +85,9 @@ final class OAuthSettings {
                 providers.computeIfAbsent(inherited(own, OAuthOptions.PROVIDER).orElse(TOP_LEVEL), this::provider));
     }
 
-    /** A resource server takes from the top level what it does not set. */
+    /**
+     * The settings to read an option from: a resource server inherits from the top level what it does not set itself.
+     */
     private Settings source(Settings own, Option<?> option) {
         return own.isSet(option) ? own : root;
     }
@@ -131,7 +137,9 @@ final class OAuthSettings {
         }
     }
 
-    /** With static keys, an issuer that is no URL is only a name to check. */
+    /**
+     * The endpoint that serves the signing keys. With static keys, an issuer that is not a URL is only a name to check.
+     */
     private static Optional<KeyEndpoint> endpoint(Settings own) {
         return own.find(OAuthOptions.KEYS_URI)
                 .or(() -> own.find(OAuthOptions.KEYS_URL))

@@ -69,7 +69,7 @@ final class ProcessOptions {
                     "Cluster address of an existing node, or several with commas. A router needs it; a new node without it founds its own cluster.")
     private @Nullable String join;
 
-    /** The address of all listeners; null: each has its own. */
+    /** The address for all listeners; null if each has its own. */
     @Nullable String host() {
         return host;
     }

@@ -37,7 +37,7 @@ final class RouterCommand implements Callable<Integer> {
             description = "The router's site. Gossip prefers routers of the same region.")
     private String region = "";
 
-    /** With its subcommands. */
+    /** The command line of this command, with its subcommands. */
     static CommandLine commandLine(Console console) {
         return new CommandLine(new RouterCommand()).addSubcommand(new RouterListCommand(console));
     }

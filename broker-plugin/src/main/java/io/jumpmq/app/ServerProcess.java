@@ -8,11 +8,14 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the process end in order when it is told to, also while the server still starts, and with the code that it is to have. */
+/** Stops the process cleanly on a signal, even while the server is starting, and sets its exit code. */
 final class ServerProcess {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    /** A start that takes longer to end is cut off: what was confirmed is safe, as after a crash. */
+    /**
+     * How long a stop waits for a start to end. After that, the process halts; confirmed messages are safe, as after a
+     * crash.
+     */
     private static final long START_SECONDS = 5;
 
     private final CompletableFuture<JumpMq> start = new CompletableFuture<>();
@@ -31,23 +34,26 @@ final class ServerProcess {
         start.thenAccept(JumpMq::reloadCertificates);
     }
 
-    /** Completed when there is no use in waiting for a start any more. */
+    /** Completes when a stop is requested, so that a start can stop waiting. */
     CompletableFuture<Void> stopped() {
         return stop;
     }
 
-    /** It has started. Returns when it has ended, with the exit code. */
+    /** Records that the server has started, waits until it has stopped, and returns the exit code. */
     int serve(JumpMq server) {
         start.complete(server);
         return end.join();
     }
 
-    /** It has ended by itself. */
+    /** Records that the server has stopped by itself, with this exit code. */
     void end(int code) {
         end.complete(code);
     }
 
-    /** It has not started: the process ends as that of any command, unless it was told to stop. */
+    /**
+     * Records that the start has failed. The process then exits like any other command, unless a signal is already
+     * stopping it.
+     */
     void giveUp() {
         start.cancel(false);
         if (!stop.isDone()) {
@@ -65,6 +71,6 @@ final class ServerProcess {
             Thread.currentThread().interrupt();
         }
         end.complete(0);
-        Runtime.getRuntime().halt(end.join()); // Else a signal's number would be the code.
+        Runtime.getRuntime().halt(end.join()); // Otherwise the signal would determine the exit code.
     }
 }

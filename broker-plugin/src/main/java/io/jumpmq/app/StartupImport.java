@@ -16,7 +16,11 @@ import org.slf4j.LoggerFactory;
 record StartupImport(Node node, List<byte[]> definitions, String clusterName) {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    /** Throws {@link IllegalArgumentException} if the catalog refuses the definitions. */
+    /**
+     * Imports the definitions and sets the cluster's name.
+     *
+     * @throws IllegalArgumentException if the catalog refuses the definitions
+     */
     void apply() {
         definitions.forEach(file -> new Definitions(node).load(file));
         if (!clusterName.isEmpty()) {
@@ -27,7 +31,10 @@ record StartupImport(Node node, List<byte[]> definitions, String clusterName) {
         }
     }
 
-    /** For a member without a quorum. It must not exit or wait: an orchestrator may start the others only once it is ready. */
+    /**
+     * Applies the import later, for a member that has no quorum yet. Such a member must neither exit nor wait: an
+     * orchestrator may start the other nodes only once it is ready.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The task logs its failure.
     void applyAfter(CompletableFuture<?> quorum) {
         if (definitions.isEmpty() && clusterName.isEmpty()) {

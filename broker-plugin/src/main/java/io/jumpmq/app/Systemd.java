@@ -10,7 +10,10 @@ final class Systemd {
 
     private Systemd() {}
 
-    /** Java has no Unix datagram sockets, so systemd's own tool sends it. The unit needs {@code NotifyAccess=all}. */
+    /**
+     * Sends the notification with systemd's own tool, since Java has no Unix datagram sockets. The unit needs {@code
+     * NotifyAccess=all}.
+     */
     static void notifyReady() {
         if (System.getenv("NOTIFY_SOCKET") == null) {
             return;

@@ -42,8 +42,8 @@ final class Watchdog implements AutoCloseable {
         this.pausesInMinority = pausesInMinority;
     }
 
-    /** The first check is done when this returns. */
-    @SuppressWarnings("FutureReturnValueIgnored") // It ends with the timer.
+    /** Starts the periodic checks. The first one is done when this returns. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The task ends with the timer.
     void start() {
         if (store != null || cluster != null) {
             check();
@@ -82,7 +82,10 @@ final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** The consumers of a classic queue need no such care: they are cancelled when their lane closes. */
+    /**
+     * Whether a channel has unacknowledged deliveries and consumes from a replicated queue that keeps keys in order.
+     * The consumers of a classic queue do not count: they are cancelled when their lane closes.
+     */
     private static boolean holdsKeys(ChannelInfo channel) {
         return channel.unacknowledged() > 0
                 && channel.consumers().stream()

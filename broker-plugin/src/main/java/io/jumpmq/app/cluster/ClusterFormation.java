@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a new node gets a cluster: it looks up the other nodes until it may found one, or one of them admits it. On the starting thread. */
+/**
+ * Forms a cluster for a new node. It looks up the other nodes until this node may found a cluster, or one of them
+ * admits it. It runs on the thread that starts the node.
+ */
 final class ClusterFormation {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
@@ -27,7 +30,7 @@ final class ClusterFormation {
     private static final String NOT_READY_PODS =
             " (a headless service in Kubernetes needs publishNotReadyAddresses: true)";
 
-    /** A request to be admitted. */
+    /** Asks a node to admit this one to its cluster. */
     interface Admission {
         CompletableFuture<?> ask(String host, int port);
     }
@@ -90,10 +93,10 @@ final class ClusterFormation {
     }
 
     /**
-     * What a node that has found no cluster waits for; empty: it founds one.
+     * Why a node that has found no cluster must still wait, or empty if it may found one now.
      *
      * @param silent the nodes that have not answered, each with the reason
-     * @param unchangedMillis for how long lookups have had this result
+     * @param unchangedMillis how long lookups have had this result
      */
     static Optional<String> obstacle(
             ClusterSettings settings, Discovery.Seeds seeds, List<String> silent, long unchangedMillis) {
@@ -136,7 +139,9 @@ final class ClusterFormation {
         }
     }
 
-    /** Asks one node after the other until one admits this node, or its log tells which cluster it belongs to. */
+    /**
+     * Asks the other nodes in turn until one admits this node, or this node's log shows which cluster it belongs to.
+     */
     void join(Admission admission) throws IOException {
         String answer = "no response yet";
         for (int attempt = 0; node.cluster() == null; attempt++) {

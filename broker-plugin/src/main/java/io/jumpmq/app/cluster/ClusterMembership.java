@@ -44,14 +44,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running broker's part in its cluster: the links, what it agrees on with others, the queues of others. */
+/** Wires a running broker into its cluster: the links, the replicated catalog, and the queues of other nodes. */
 public final class ClusterMembership implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** So long after an attempt that failed the next one begins. */
+    /** The delay before a failed attempt is repeated. */
     private static final long PAUSE_MILLIS = 500;
 
-    /** A member that was there before waits so long for the others, and then serves by what it has. */
+    /** How long a restarted member waits for a quorum, before it serves from its local catalog. */
     private static final long PATIENCE_MILLIS = 10_000;
 
     private static final long HANDOVER_MILLIS = 2_000;
@@ -81,10 +81,10 @@ public final class ClusterMembership implements Membership {
     private volatile @Nullable RouterHost routers;
 
     /**
-     * Opens the cluster port. Nobody is let in before {@link #begin}.
+     * Opens the cluster port. No peer is accepted before {@link #begin}.
      *
-     * @param givenUp completed when there is no use in waiting for others any more
-     * @throws IOException when it cannot be had
+     * @param givenUp completes when the node is stopped, which ends all waiting for other nodes
+     * @throws IOException if the port cannot be bound
      */
     public ClusterMembership(
             ClusterSettings settings,
@@ -152,8 +152,8 @@ public final class ClusterMembership implements Membership {
     }
 
     /**
-     * Takes part from now on: as the member that the node was, or as a new one. Returns when it has caught up; a member that reaches too
-     * few others does not wait for long.
+     * Joins the cluster, as the member that the node was before or as a new one. It returns when the node has caught
+     * up, or after a short timeout if an existing member reaches no quorum.
      */
     @Override
     public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
@@ -233,7 +233,10 @@ public final class ClusterMembership implements Membership {
         }
     }
 
-    /** Whoever has forgotten --join once would believe that the node is where it says now. */
+    /**
+     * Warns if this node has its own cluster although it is configured to join another. That happens if its first start
+     * lacked --join.
+     */
     private void tellIfAlone() {
         if (!settings.discovery().mayFound() && node.admin().members().size() == 1) {
             LOG.warn(
@@ -243,7 +246,7 @@ public final class ClusterMembership implements Membership {
         }
     }
 
-    /** Tells, once, when the cluster goes on without this node. */
+    /** Calls the listener once, when the cluster goes on without this node. */
     @Override
     public void whenExcluded(Consumer<Throwable> listener) {
         whenExcludedFor(reason -> {
@@ -252,7 +255,7 @@ public final class ClusterMembership implements Membership {
         });
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It may never be.
+    @SuppressWarnings("FutureReturnValueIgnored") // The futures may never complete.
     private void whenExcludedFor(Consumer<ExcludedException> listener) {
         node.forgotten().thenRun(() -> listener.accept(ExcludedException.forgotten()));
         links.isCopy().thenRun(() -> listener.accept(ExcludedException.copy()));
@@ -283,8 +286,11 @@ public final class ClusterMembership implements Membership {
         });
     }
 
-    /** Has what earlier lives of the node left go. It is in the log like all else, so that the node has caught up when it is done. */
-    @SuppressWarnings("FutureReturnValueIgnored") // Whoever waits hears of it.
+    /**
+     * Releases what earlier incarnations of this node have left in the catalog. The command goes through the catalog's
+     * log, so the node has caught up once it completes.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // The waiting thread receives the outcome.
     private void release(Broker broker, long patienceMillis) throws IOException {
         CompletableFuture<?> released = new CompletableFuture<>();
         whenExcludedFor(released::completeExceptionally);
@@ -317,7 +323,7 @@ public final class ClusterMembership implements Membership {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It is tried until it is done.
+    @SuppressWarnings("FutureReturnValueIgnored") // A failure is retried.
     private void release(Broker broker, CompletableFuture<?> released) {
         node.recordStart(broker, store.messages()).whenComplete((unused, failure) -> {
             if (failure == null) {
@@ -330,7 +336,7 @@ public final class ClusterMembership implements Membership {
         });
     }
 
-    /** Says goodbye: another node leads at once, if this one did. */
+    /** Leaves the cluster cleanly: other nodes take over at once whatever this node leads. */
     @Override
     public void close() {
         closed = true;
@@ -347,7 +353,7 @@ public final class ClusterMembership implements Membership {
         links.close();
     }
 
-    /** Has other nodes take over the quorum queues and the catalog that this drained node leads, and waits for that. */
+    /** Hands the quorum queues and the catalog that this drained node leads to other nodes, and waits for that. */
     @Override
     public void handOver() {
         handOver(DRAIN_MILLIS);

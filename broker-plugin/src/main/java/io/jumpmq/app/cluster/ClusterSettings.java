@@ -23,16 +23,16 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What makes a node one of a cluster.
+ * The settings that make a node a member of a cluster.
  *
- * @param listen where it listens for other nodes
- * @param host under which name they find it
- * @param secret what all of them know; null: certificates alone prove who belongs to it
- * @param tls the certificates of its links; null: they are plain
+ * @param listen the address at which it listens for other nodes
+ * @param host the host name under which other nodes reach it
+ * @param secret the secret that all nodes share; null if certificates alone authenticate them
+ * @param tls the certificates of its links; null without TLS
  * @param discovery where it looks for the other nodes
- * @param expectedSize how many nodes a dynamic discovery must list before this node founds a cluster; empty: unknown
- * @param pausesInMinority whether clients are turned away while too few nodes are reached
- * @param awaitsAll whether changes are answered when all live nodes have made them, unless somebody wants it otherwise
+ * @param expectedSize how many nodes a dynamic discovery must list before this node founds a cluster; empty if unknown
+ * @param pausesInMinority whether the node refuses clients while it reaches no majority
+ * @param awaitsAll whether by default a change is confirmed only when all live nodes have applied it
  * @param spreadsQueues whether by default a new queue goes to the node that leads the fewest
  */
 public record ClusterSettings(
@@ -50,10 +50,10 @@ public record ClusterSettings(
     /**
      * The settings of quorum queues.
      *
-     * @param groupSize the replicas of a new queue whose arguments give no number
+     * @param groupSize the number of replicas of a new queue whose arguments give none
      * @param reconciles whether queues with too few replicas get more
      * @param catchUpBytesPerSecond the limit for copying to replicas that are out of sync
-     * @param tags what places replicas in zones
+     * @param tags the node tags by which replicas are placed in zones
      */
     record Replication(int groupSize, boolean reconciles, long catchUpBytesPerSecond, NodeTags tags) {}
 
@@ -64,18 +64,18 @@ public record ClusterSettings(
             List.of(ClusterOptions.CERTIFICATES, ClusterOptions.KEY, ClusterOptions.AUTHORITIES);
 
     /**
-     * What the settings want; null: a node on its own.
+     * Reads the cluster settings. Returns null for a node that is not in a cluster.
      *
-     * @param address that all ports are at; null: each has its own
-     * @param nodeName with the machine's name behind it
-     * @throws IllegalArgumentException when settings do not fit together; the message has a line for each problem
+     * @param address the address for all ports; null if each has its own
+     * @param nodeName the node's name, including its host
+     * @throws IllegalArgumentException if settings conflict; the message has a line for each problem
      */
     public static @Nullable ClusterSettings of(
             Settings settings, Map<String, String> environment, @Nullable String address, String nodeName) {
         return of(settings, environment, address, nodeName, Resolver.SYSTEM);
     }
 
-    /** The same, with another resolver for discovery. */
+    /** Reads the cluster settings, with this resolver for discovery. */
     public static @Nullable ClusterSettings of(
             Settings settings,
             Map<String, String> environment,
@@ -227,12 +227,12 @@ public record ClusterSettings(
                 settings.get(ClusterOptions.EXCLUSIVE_QUEUE_TIMEOUT));
     }
 
-    /** Null: links are plain. */
+    /** The TLS context of the links; null without TLS. */
     public @Nullable SSLContext tlsContext() {
         return tls == null ? null : tls.context();
     }
 
-    /** The same for a node that joins the cluster of that one, whatever it was to do before. */
+    /** A copy of these settings that joins the contact's cluster, whatever discovery was configured before. */
     public ClusterSettings joining(String contact) {
         return new ClusterSettings(
                 listen,
@@ -248,7 +248,10 @@ public record ClusterSettings(
                 replication);
     }
 
-    /** The machine's name: the part of the node's behind the @, if it has one. Where nobody knows it, all nodes are on this machine. */
+    /**
+     * The host part of the node's name, or else the machine's host name. If that cannot be resolved, the result is
+     * localhost, which suits only a cluster on one machine.
+     */
     private static String hostOf(String nodeName) {
         if (nodeName.contains("@")) {
             return NodeName.host(nodeName);

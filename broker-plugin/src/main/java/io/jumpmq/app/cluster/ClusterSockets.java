@@ -16,7 +16,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Has the sockets between nodes on the loops that have those of clients, too. */
+/** Runs the sockets between nodes on the same event loops as those of clients. */
 public record ClusterSockets(EventLoops all) implements LinkSockets {
     @Override
     public List<Loop> loops() {

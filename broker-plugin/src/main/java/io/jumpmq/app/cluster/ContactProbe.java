@@ -35,9 +35,9 @@ public final class ContactProbe implements LaneHandler {
     private ContactProbe() {}
 
     /**
-     * Returns who answers at the first contact.
+     * Connects to the first contact, and returns the id of the node that answers.
      *
-     * @throws IllegalArgumentException when nobody does, or either end does not trust the other
+     * @throws IllegalArgumentException if no node answers, or either end does not trust the other
      */
     public static NodeId authenticate(ClusterSettings settings, String name) throws IOException {
         InetSocketAddress contact = settings.discovery().lookUp().others().get(0);
@@ -56,10 +56,11 @@ public final class ContactProbe implements LaneHandler {
     }
 
     /**
-     * Checks that no other node of the cluster runs a snapshot. A node that does not answer passes: the links refuse it later.
+     * Checks that no other node of the cluster runs a snapshot version. A node that does not answer passes: the links
+     * refuse it later.
      *
-     * @param cluster as this node's data directory records it
-     * @throws IllegalArgumentException if one does
+     * @param cluster the cluster as this node's data directory records it
+     * @throws IllegalArgumentException if a node runs a snapshot version
      */
     public static void requireNoSnapshot(ClusterSettings settings, String name, NodeId self, ClusterRecord cluster)
             throws IOException {
@@ -107,7 +108,7 @@ public final class ContactProbe implements LaneHandler {
 
     @Override
     public void received(ByteBuf message) {
-        // Nothing was asked.
+        // The probe sends no requests, so it expects no messages.
     }
 
     @Override

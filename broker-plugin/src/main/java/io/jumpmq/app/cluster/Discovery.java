@@ -20,10 +20,10 @@ public interface Discovery {
         }
     }
 
-    /** May wait for DNS: not on a loop. */
+    /** Looks up the other nodes. It may block on DNS, so do not call it on an event loop. */
     Seeds lookUp();
 
-    /** Whether any lookup can make this node the first. */
+    /** Whether any lookup can make this node the one that founds the cluster. */
     boolean mayFound();
 
     /** Whether nodes appear and disappear between lookups, so that a lookup may be incomplete. */
@@ -34,7 +34,7 @@ public interface Discovery {
         return Optional.empty();
     }
 
-    /** {@code HOST:PORT}. */
+    /** Formats an address as {@code HOST:PORT}. */
     static String print(InetSocketAddress contact) {
         return contact.getHostString() + ":" + contact.getPort();
     }

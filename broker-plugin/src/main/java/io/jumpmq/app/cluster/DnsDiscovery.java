@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Discovery by the addresses of one name. The node with the lowest address founds the cluster.
+ * Discovery by the addresses of one DNS name. The node with the lowest address founds the cluster.
  *
- * @param listen this node's cluster port, which is that of all nodes
+ * @param listen this node's cluster address; all nodes use the same port
  * @param ownName the host part of this node's name
  */
 record DnsDiscovery(String name, InetSocketAddress listen, String ownName, Resolver resolver) implements Discovery {
@@ -31,7 +31,7 @@ record DnsDiscovery(String name, InetSocketAddress listen, String ownName, Resol
                 !all.isEmpty() && isOurs(all.get(0)));
     }
 
-    /** A machine may have several nodes, each at an address of its own. */
+    /** Whether an address is this node's. A machine may have several nodes, each at its own address. */
     private boolean isOurs(InetAddress address) {
         InetAddress bound = listen.getAddress();
         if (bound != null && !bound.isAnyLocalAddress()) {

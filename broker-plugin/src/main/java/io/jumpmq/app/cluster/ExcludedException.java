@@ -3,7 +3,10 @@ package io.jumpmq.app.cluster;
 import java.io.IOException;
 import java.io.Serial;
 
-/** The cluster goes on without this node, whose clients would see what is no longer so, and lose what they publish. */
+/**
+ * The cluster has gone on without this node. The node must stop, or its clients would see outdated state and lose what
+ * they publish.
+ */
 public final class ExcludedException extends IOException {
     @Serial
     private static final long serialVersionUID = 1;

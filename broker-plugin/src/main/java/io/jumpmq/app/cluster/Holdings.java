@@ -8,8 +8,8 @@ import io.jumpmq.broker.node.NodeId;
 /**
  * What a node would give up by joining a cluster.
  *
- * @param hasData more than the one user and the one empty virtual host that a new node has
- * @param hasPeers other nodes count on it as a member
+ * @param hasData whether it has more than the one user and the one empty virtual host of a new node
+ * @param hasPeers whether it is a member of a cluster with other nodes
  */
 public record Holdings(boolean hasData, boolean hasPeers) {
     public static Holdings of(NodeId self, Catalog catalog) {
@@ -29,7 +29,7 @@ public record Holdings(boolean hasData, boolean hasPeers) {
                                 !exchange.name().isEmpty() && !exchange.name().startsWith("amq."));
     }
 
-    /** Throws {@link IllegalArgumentException} unless this may be given up. */
+    /** Throws {@link IllegalArgumentException} if the node has peers, or has data while {@code discard} is false. */
     public void requireDispensable(boolean discard) {
         if (hasPeers) {
             throw new IllegalArgumentException(

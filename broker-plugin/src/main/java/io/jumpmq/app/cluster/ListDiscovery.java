@@ -11,17 +11,17 @@ record ListDiscovery(List<InetSocketAddress> others, boolean mayFound) implement
     static final ListDiscovery ALONE = new ListDiscovery(List.of(), true);
 
     /**
-     * A node that joins the cluster of these contacts.
+     * The discovery of a node that joins the cluster of these contacts.
      *
-     * @param key names the setting in an error
-     * @param port for contacts without one
+     * @param key the setting to name in an error
+     * @param port the port of contacts that have none
      */
     static ListDiscovery joining(String key, List<String> contacts, int port) {
         return new ListDiscovery(
                 contacts.stream().map(text -> contact(key, text.strip(), port)).toList(), false);
     }
 
-    /** One of these nodes, of which the first by name founds the cluster. */
+    /** The discovery of one of the listed nodes, of which the first by name founds the cluster. */
     static ListDiscovery among(Collection<String> listed, String nodeName, int port) {
         String key = ClusterOptions.NODES.key();
         List<String> nodes = listed.stream().distinct().sorted().toList();
@@ -39,7 +39,7 @@ record ListDiscovery(List<InetSocketAddress> others, boolean mayFound) implement
                 nodes.get(0).equals(self));
     }
 
-    /** HOST:PORT, or a host whose port is as ours. */
+    /** Parses HOST:PORT, or a host alone, which gets the given port. */
     private static InetSocketAddress contact(String key, String text, int port) {
         int colon = text.lastIndexOf(':');
         boolean hasPort = colon > 0 && !text.endsWith("]");

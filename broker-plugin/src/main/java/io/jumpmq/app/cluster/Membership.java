@@ -23,11 +23,14 @@ public interface Membership extends AutoCloseable {
 
     Cluster cluster();
 
-    /** Takes part from now on, and returns when clients may connect. */
+    /** Joins the cluster, and returns when clients may connect. */
     void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException;
 
-    /** Completes when this node has reached a quorum. That is later than {@link #begin} returns if too few nodes are up. */
+    /**
+     * Completes when this node has reached a quorum. If too few nodes are up, that happens after {@link #begin} has
+     * returned.
+     */
     default CompletableFuture<?> caughtUp() {
         return CompletableFuture.completedFuture(null);
     }
@@ -35,18 +38,18 @@ public interface Membership extends AutoCloseable {
     /** Calls the listener once, when the cluster goes on without this node. */
     default void whenExcluded(Consumer<Throwable> listener) {}
 
-    /** Whether this node has had no leader for longer than an election takes. Any thread. */
+    /** Whether this node has had no leader for longer than an election takes. Thread-safe. */
     default boolean isInMinority() {
         return false;
     }
 
-    /** Any thread. */
+    /** Whether this node is fit to serve clients, as far as its cluster is concerned. Thread-safe. */
     Fitness fitness();
 
-    /** Has other nodes do without this one while its disk does not respond. Any thread. */
+    /** Tells the other nodes to do without this one while its disk does not respond. Thread-safe. */
     default void setDiskStalled(boolean isStalled) {}
 
-    /** Has other nodes take over what this one leads. */
+    /** Hands whatever this node leads to other nodes. */
     default void handOver() {}
 
     @Override

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 final class Rediscovery implements AutoCloseable {
     private static final long ROUND_MILLIS = 2_000;
 
-    /** A cluster that reaches all its members only checks for a second cluster, once in so many rounds. */
+    /** While all members are reachable, discovery only checks for a second cluster, once in this many rounds. */
     private static final int QUIET_ROUNDS = 15;
 
     private final Discovery discovery;
@@ -31,7 +31,7 @@ final class Rediscovery implements AutoCloseable {
         this.node = node;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It ends with the thread.
+    @SuppressWarnings("FutureReturnValueIgnored") // The task ends with the thread.
     void start() {
         thread.scheduleWithFixedDelay(this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
     }

@@ -10,15 +10,15 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The file with what the nodes of a cluster know. */
+/** The file with the secret that the nodes of a cluster share. */
 public record SecretFile(Path path) {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
     /**
-     * Reads it.
+     * Reads the secret.
      *
-     * @param isFirst whether the node is the first of its cluster, which makes a secret when there is none
-     * @throws IllegalArgumentException when there is none, or it cannot be read
+     * @param isFirst whether this node founds the cluster, and so creates the file if it is missing
+     * @throws IllegalArgumentException if the file is missing or cannot be read
      */
     public ClusterSecret read(boolean isFirst) {
         try {
@@ -46,7 +46,7 @@ public record SecretFile(Path path) {
                 LOG.warn("The cluster secret file is world-readable: run chmod 600 {}", path);
             }
         } catch (UnsupportedOperationException e) {
-            // Where there are no such permissions, there is nothing to check.
+            // This file system has no POSIX permissions to check.
         }
     }
 }

@@ -24,8 +24,9 @@ record SecretSource(Settings settings, Map<String, String> environment) {
     /**
      * Reads the secret; empty if there is none.
      *
-     * @param discovery tells whether this is the first node, which creates a missing secret file; null: it is not
-     * @throws IllegalArgumentException when it cannot be read
+     * @param discovery decides whether this is the first node, which creates a missing secret file; null means that it
+     *     is not
+     * @throws IllegalArgumentException if the secret cannot be read
      */
     Optional<ClusterSecret> read(@Nullable Discovery discovery) {
         Optional<ClusterSecret> secret = isSet() ? Optional.of(own(discovery)) : cookie();
@@ -62,7 +63,10 @@ record SecretSource(Settings settings, Map<String, String> environment) {
                 .or(this::cookieFile);
     }
 
-    /** Only a configuration that forms its cluster with RabbitMQ's keys expects RabbitMQ's file. */
+    /**
+     * The secret from the Erlang cookie file. Only a configuration that forms its cluster with RabbitMQ's keys uses
+     * that file.
+     */
     private Optional<ClusterSecret> cookieFile() {
         String home = environment.get("HOME");
         boolean isRabbitMqs = settings.isSet(ClusterOptions.DISCOVERY) || settings.isSet(ClusterOptions.NODES);

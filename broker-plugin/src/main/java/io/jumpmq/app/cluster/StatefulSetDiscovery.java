@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 record StatefulSetDiscovery(String self, List<String> others, boolean mayFound, int port, Resolver resolver)
         implements Discovery {
-    /** Such as {@code mq-server-} {@code 2} {@code .mq-nodes.default}. */
+    /**
+     * Splits a pod's host name into prefix, ordinal and suffix, such as {@code mq-server-}, {@code 2} and {@code
+     * .mq-nodes.default}.
+     */
     private static final Pattern POD = Pattern.compile("([^.]+-)(\\d{1,9})((?:\\..+)?)");
 
     /**

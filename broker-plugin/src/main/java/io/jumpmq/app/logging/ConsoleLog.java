@@ -9,15 +9,18 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the process has to say to its operator, on standard error. Set up in code: a file within the jar would reach into
- * applications that embed JumpMQ, and reading it takes longer than all that it says.
+ * Sends the process's log to standard error. It is configured in code: a Logback file in the jar would affect
+ * applications that embed JumpMQ, and parsing one would slow down the start.
  */
 public final class ConsoleLog {
     private static final List<String> LIBRARIES = List.of("io.netty", "io.undertow", "org.jboss", "org.xnio");
 
     private ConsoleLog() {}
 
-    /** To be called once, before anything is logged. Logback's own property for a configuration file wins. */
+    /**
+     * Configures the log, unless the property {@code logback.configurationFile} is set. Call it once, before anything
+     * is logged.
+     */
     public static void open() {
         if (System.getProperty("logback.configurationFile") != null) {
             return;
@@ -35,10 +38,10 @@ public final class ConsoleLog {
         root.addAppender(console);
         root.setLevel(Level.INFO);
         LIBRARIES.forEach(library -> context.getLogger(library).setLevel(Level.WARN));
-        context.getLogger("io.microraft").setLevel(Level.ERROR); // It warns of each vote that comes late.
+        context.getLogger("io.microraft").setLevel(Level.ERROR); // MicroRaft warns about every late vote.
     }
 
-    /** Logs no less than this from now on. */
+    /** Sets the lowest level that is logged. */
     public static void limit(Level level) {
         ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(level);
     }

@@ -14,7 +14,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Log lines as RabbitMQ's JSON formatter has them: {@code time}, {@code level}, {@code msg}, {@code domain}. */
+/** The JSON log format, with the fields of RabbitMQ's: {@code time}, {@code level}, {@code msg} and {@code domain}. */
 final class JsonLines extends LogLines {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
                     "uuuu-MM-dd HH:mm:ss.SSSSSSxxx", Locale.ROOT)

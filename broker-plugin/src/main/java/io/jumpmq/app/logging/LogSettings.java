@@ -28,15 +28,15 @@ import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
-/** What the settings want to be logged, and where. */
+/** Configures the log's levels, formats and destinations from the settings. */
 public record LogSettings(Settings settings) {
     private static final String NO_FILE = "false";
 
     /**
-     * Has it logged like that from now on. Logback's own property for a configuration file wins.
+     * Applies the settings, unless the property {@code logback.configurationFile} is set.
      *
-     * @return what keeps the end of the log
-     * @throws IllegalArgumentException when there cannot be such a log file
+     * @return the buffer of the last log lines
+     * @throws IllegalArgumentException if the log file cannot be written
      */
     public RecentLog apply() {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
@@ -81,7 +81,7 @@ public record LogSettings(Settings settings) {
         return all;
     }
 
-    /** The log file; empty: none. */
+    /** The log file; empty if there is none. */
     public Optional<Path> file() {
         String name = settings.find(Options.LOG_FILE).orElse("");
         boolean isWanted = settings.isSet(Options.LOG_DIRECTORY)
@@ -131,7 +131,7 @@ public record LogSettings(Settings settings) {
         return rolling;
     }
 
-    /** As many as are wanted; Logback's own keeps at most twenty. */
+    /** A rolling policy that keeps any number of old files. Logback's own keeps at most twenty. */
     private static final class Older extends FixedWindowRollingPolicy {
         @Override
         protected int getMaxWindowSize() {
@@ -147,7 +147,7 @@ public record LogSettings(Settings settings) {
         rolling.setRollingPolicy((RollingPolicy) policy);
     }
 
-    /** A pattern that is another text in each period; empty for none. */
+    /** The date pattern for file names that changes once per rotation period; empty without rotation by date. */
     private static String period(String rotation) {
         if (rotation.isEmpty()) {
             return "";
@@ -173,7 +173,7 @@ public record LogSettings(Settings settings) {
         return appender;
     }
 
-    /** Logs no less than this from now on, wherever to. */
+    /** Sets the lowest level that is logged, for all destinations. */
     public static void limit(String level) {
         ConsoleLog.limit(level(level));
         appenders().forEach(appender -> {
@@ -183,9 +183,9 @@ public record LogSettings(Settings settings) {
     }
 
     /**
-     * Begins new log files; where somebody else moves them away, in the same place.
+     * Rotates the log files. Files that an external tool rotates are reopened at the same path.
      *
-     * @throws IllegalArgumentException when there are none
+     * @throws IllegalArgumentException if there is no log file
      */
     public static void rotate() {
         List<FileAppender<ILoggingEvent>> files = new ArrayList<>();

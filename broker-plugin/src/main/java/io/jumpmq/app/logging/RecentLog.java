@@ -5,7 +5,7 @@ import ch.qos.logback.core.AppenderBase;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/** The end of the log, for the page of the node: a few hundred lines, so that it takes less than a megabyte. */
+/** Keeps the last few hundred log lines for the node's web page, in less than a megabyte. */
 public final class RecentLog extends AppenderBase<ILoggingEvent> {
     static final int MAX_LINES = 300;
     static final int MAX_LINE = 1_000;

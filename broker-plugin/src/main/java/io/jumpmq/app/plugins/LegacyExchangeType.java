@@ -34,7 +34,7 @@ final class LegacyExchangeType implements ExchangeType {
         this.type = type;
     }
 
-    /** Such types were never loaded from a directory of plugins, only from the class path. */
+    /** Loads the legacy types from the class path. No release has loaded them from a plugins directory. */
     static List<ExchangeType> onClassPath() {
         return ServiceLoader.load(io.jumpmq.broker.exchange.ExchangeType.class).stream()
                 .<ExchangeType>map(provider -> new LegacyExchangeType(provider.get()))
@@ -68,7 +68,7 @@ final class LegacyExchangeType implements ExchangeType {
     private static final class Target implements Destination {
         final io.jumpmq.plugin.Destination destination;
 
-        /** Oldest first. */
+        /** The destination's bindings, the oldest first. */
         final List<io.jumpmq.broker.exchange.Binding> bindings = new ArrayList<>();
 
         Target(io.jumpmq.plugin.Destination destination) {

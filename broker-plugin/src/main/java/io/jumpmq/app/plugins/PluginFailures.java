@@ -7,7 +7,10 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts the messages that a plugin could not route, and tells the log: at once, and then now and then. */
+/**
+ * Counts the messages that a plugin failed to route. It logs the first failure at once, and later ones at most every 10
+ * s.
+ */
 final class PluginFailures implements PluginExchange.Failures {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.plugins");
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);

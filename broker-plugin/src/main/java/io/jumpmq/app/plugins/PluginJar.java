@@ -17,7 +17,7 @@ import java.util.jar.JarFile;
 import java.util.jar.Manifest;
 import org.jspecify.annotations.Nullable;
 
-/** A plugin: a jar whose class loader sees Java, the API that plugins are written against, and the jar itself. */
+/** A plugin jar. Its class loader sees only the JDK, the plugin API and the jar itself. */
 final class PluginJar implements AutoCloseable {
     private static final String SERVICE = "META-INF/services/" + ExchangeType.class.getName();
 
@@ -27,7 +27,7 @@ final class PluginJar implements AutoCloseable {
     private final PluginFailures failures;
     private final List<ExchangeType> types = new ArrayList<>();
 
-    /** A jar cannot be used; the message completes the sentence "the plugin x.jar …", and says what to do. */
+    /** A jar cannot be used. The message completes the sentence "the plugin x.jar …", and says what to do. */
     static final class UnusableException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -36,7 +36,7 @@ final class PluginJar implements AutoCloseable {
         }
     }
 
-    /** What plugins may use of the server: the classes of the API, and no others. */
+    /** Exposes the classes of the plugin API to plugins, and hides the rest of the server. */
     private static final class ApiLoader extends ClassLoader {
         private static final String API = PluginApi.class.getPackageName() + ".";
 
@@ -60,7 +60,7 @@ final class PluginJar implements AutoCloseable {
         this.failures = new PluginFailures(name());
     }
 
-    /** Loads all that a jar brings. */
+    /** Opens a jar and loads its exchange types. */
     static PluginJar open(Path file) throws UnusableException {
         try {
             Attributes attributes = attributes(file);
@@ -147,13 +147,13 @@ final class PluginJar implements AutoCloseable {
         return file;
     }
 
-    /** As its manifest says; else as the file. */
+    /** The title in the jar's manifest, or else the file's name. */
     String name() {
         String title = attributes.getValue(Attributes.Name.IMPLEMENTATION_TITLE);
         return title == null ? String.valueOf(file.getFileName()).replaceFirst("\\.jar$", "") : title;
     }
 
-    /** As its manifest says; empty if it does not. */
+    /** The version in the jar's manifest; empty if it has none. */
     String version() {
         String version = attributes.getValue(Attributes.Name.IMPLEMENTATION_VERSION);
         return version == null ? "" : version;
@@ -163,7 +163,7 @@ final class PluginJar implements AutoCloseable {
         return List.copyOf(types);
     }
 
-    /** Messages that it could not route. */
+    /** The number of messages that the plugin failed to route. */
     long routingFailures() {
         return failures.count();
     }

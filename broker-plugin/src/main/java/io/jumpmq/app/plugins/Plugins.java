@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The types of exchange that there are: those of JumpMQ, and those that the jars of a directory bring. */
+/** The available exchange types: the built-in ones, and those from the jars in the plugins directory. */
 public final class Plugins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.plugins");
 
@@ -36,7 +36,7 @@ public final class Plugins implements AutoCloseable {
 
     private final List<PluginJar> jars = new ArrayList<>();
 
-    /** Who brings each type, in words. */
+    /** The provider of each type, as it is named in error messages. */
     private final Map<String, String> broughtBy = new TreeMap<>();
 
     private final Set<String> problems = new LinkedHashSet<>();
@@ -59,11 +59,11 @@ public final class Plugins implements AutoCloseable {
     }
 
     /**
-     * Loads all jars of a directory, in the order of their names. A start without one of them would leave its exchanges
-     * waiting, so all have to be usable.
+     * Loads all jars of a directory, in the order of their names. All must be usable, because a start without one would
+     * leave its exchanges waiting for their plugin.
      *
-     * @param directory null: no plugins
-     * @throws IllegalArgumentException with everything that is wrong, each on a line of its own
+     * @param directory null if there are no plugins
+     * @throws IllegalArgumentException with one line for each problem
      */
     public static Plugins load(@Nullable Path directory) {
         Plugins plugins = new Plugins();
@@ -152,13 +152,13 @@ public final class Plugins implements AutoCloseable {
         }
     }
 
-    /** All types of exchange. */
+    /** All exchange types. */
     public List<ExchangeType> types() {
         return Stream.concat(replaceable.stream().filter(type -> !broughtBy.containsKey(type.name())), types.stream())
                 .toList();
     }
 
-    /** What the jars are, for operators. */
+    /** Describes the loaded jars for the management API. */
     public List<Node.Plugin> described() {
         return jars.stream()
                 .map(jar -> new Node.Plugin(
@@ -170,7 +170,7 @@ public final class Plugins implements AutoCloseable {
                 .toList();
     }
 
-    /** To be called when nothing can route any more. */
+    /** Closes the jars. Call it only when no exchange can route any more. */
     @Override
     public void close() {
         jars.forEach(PluginJar::close);

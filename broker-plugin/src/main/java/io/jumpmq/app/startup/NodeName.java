@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** What a node is called. */
+/** Determines a node's name. */
 public final class NodeName {
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
@@ -45,17 +45,20 @@ public final class NodeName {
         return host.split("\\.", 2)[0];
     }
 
-    /** What follows the {@code @}; all of a name without one. */
+    /** The part of a name after the {@code @}, or the whole name if it has none. */
     public static String host(String name) {
         return name.substring(name.indexOf('@') + 1);
     }
 
-    /** With the machine's name behind it, unless there is one. */
+    /** Appends this machine's host name, unless the name has a host already. */
     public static String withHost(String name) {
         return name.contains("@") ? name : name + "@" + hostName();
     }
 
-    /** From the system if it tells: asking the network for a name may take long where that is not set up. */
+    /**
+     * This machine's host name. It is read from the kernel if possible, because a lookup can take long where DNS is not
+     * set up.
+     */
     public static String hostName() {
         try {
             return Files.readString(HOST_NAME).strip();

@@ -10,10 +10,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
-/** Tells what a start is at while it takes long: an operator sees that it goes on, or what it waits for. */
-@SuppressWarnings("FutureReturnValueIgnored") // It ends with the timer.
+/** Logs the progress of a slow start, so that an operator sees that it continues, or what it waits for. */
+@SuppressWarnings("FutureReturnValueIgnored") // The task ends with the timer.
 public final class StartReport implements AutoCloseable {
-    /** Marks its log lines, which say nothing about the configuration. */
+    /** Marks the progress lines, so that a configuration check does not take them for warnings. */
     public static final Marker PROGRESS = MarkerFactory.getMarker("progress");
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -42,12 +42,15 @@ public final class StartReport implements AutoCloseable {
         LOG.warn(PROGRESS, line);
     }
 
-    /** The start goes on with this. */
+    /** Sets the current step of the start. */
     public void at(String what) {
         stage = () -> what;
     }
 
-    /** As {@link #at(String)}, with how far it is: asked for, on another thread, when it is told. */
+    /**
+     * As {@link #at(String)}, for a step that reports its progress. Another thread calls the supplier for each log
+     * line.
+     */
     public void at(Supplier<String> what) {
         stage = what;
     }

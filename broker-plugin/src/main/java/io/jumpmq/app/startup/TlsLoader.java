@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Loads the TLS of a listener, or of inter-node links, from the settings. */
+/** Loads the TLS certificates and key of a listener, or of inter-node links, from the settings. */
 public final class TlsLoader {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 

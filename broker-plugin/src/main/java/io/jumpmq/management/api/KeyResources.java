@@ -126,7 +126,8 @@ final class KeyResources {
                     0);
             vhost.routeOrDrop(exchange, letter.message(), routing);
         }
-        return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce(); // At-least-once dead lettering waits for a target.
+        return routing.queues().size() > 0
+                || settings.deadLettersAtLeastOnce(); // At-least-once dead lettering waits for a target.
     }
 
     private void carryOut(QueueRecord queue, Action action, byte[] key, long position) {

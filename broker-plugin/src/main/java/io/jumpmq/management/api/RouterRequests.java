@@ -39,7 +39,8 @@ final class RouterRequests {
                     silent.remove(router);
                     return answer;
                 })
-                .copy() // A timeout must not cancel the step above, since a late reply also shows that the router responds.
+                .copy() // A timeout must not cancel the step above, since a late reply also shows that the router
+                        // responds.
                 .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {

@@ -168,7 +168,8 @@ public final class HttpThreads implements AutoCloseable {
             .set(Options.BALANCING_CONNECTIONS, 2)
             .getMap();
 
-    @SuppressWarnings({"unchecked", "rawtypes"}) // TLS connections are stream connections, so the same listener serves them.
+    @SuppressWarnings({"unchecked", "rawtypes"
+    }) // TLS connections are stream connections, so the same listener serves them.
     private AcceptingChannel<? extends StreamConnection> secure(
             Https tls, InetSocketAddress address, ChannelListener<AcceptingChannel<StreamConnection>> accept)
             throws IOException {

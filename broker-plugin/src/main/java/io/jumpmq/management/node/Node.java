@@ -20,15 +20,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node that is managed.
+ * The node that the management API reads and changes.
  *
- * @param name as {@code jumpmq@host}; the cluster is called so, too, unless somebody has given it a name
- * @param cluster the nodes that it agrees with
- * @param clock started with it
- * @param dataDirectory null: nothing is kept
- * @param format what messages are written in that come over HTTP
- * @param plugins what it has loaded, in this order
- * @param listeners what listens where
+ * @param name such as {@code jumpmq@host}; it is also the cluster's name unless one has been set
+ * @param cluster the cluster that the node belongs to
+ * @param clock the clock that started with the node
+ * @param dataDirectory null if the node stores nothing on disk
+ * @param format the format of messages that are published over HTTP
+ * @param plugins the loaded plugins, in the order of loading
+ * @param listeners supplies the open ports
  */
 public record Node(
         String name,
@@ -45,21 +45,21 @@ public record Node(
         List<Plugin> plugins,
         Supplier<List<Listener>> listeners) {
 
-    /** The global parameter that is the cluster's name. */
+    /** The global parameter that holds the cluster's name. */
     public static final String CLUSTER_NAME = "cluster_name";
 
-    /** The command that names the cluster. */
+    /** The command that sets the cluster's name. */
     public static Command nameCluster(String name) {
         return new Command.SetGlobalParameter(CLUSTER_NAME, Json.text(name));
     }
 
-    /** What the cluster is called. */
+    /** The cluster's name, or this node's name if none has been set. */
     public String clusterName() {
         String given = broker.catalog().globalParameters().get(CLUSTER_NAME);
         return given == null ? name : Json.node(given).asText();
     }
 
-    /** The same, with another broker, that nobody is connected to. */
+    /** A copy of this node for another broker, without connections. */
     public Node with(Broker other) {
         return new Node(
                 name,
@@ -77,12 +77,12 @@ public record Node(
                 listeners);
     }
 
-    /** The queues of a virtual host that run here: each node tells of its own. */
+    /** The queues of a virtual host that run on this node. Each node reports only its own queues. */
     public List<QueueRecord> queues(VirtualHost vhost) {
         return vhost.ordinaryQueues().filter(broker.queues()::runs).toList();
     }
 
-    /** Free bytes on the data directory's disk; -1: unknown. */
+    /** Free bytes on the data directory's disk, or -1 if that is unknown. */
     public long diskFree() {
         // Files.getFileStore would fail in a chroot, which has no mount table.
         File directory = (dataDirectory == null ? Path.of("") : dataDirectory)
@@ -91,33 +91,32 @@ public record Node(
         return directory.getTotalSpace() == 0 ? -1 : directory.getUsableSpace();
     }
 
-    /** Why the node serves no clients; empty if it does. */
+    /** Why the node serves no clients, or an empty string if it serves them. */
     public String whyNotServing() {
         Congestion forwarding = broker.backpressure().forwarding();
         return forwarding.isAlarm() ? forwarding.reason() : availability.whyNot();
     }
 
-    /** Since it started. */
     public long uptimeMillis() {
         return clock.nowMillis() - clock.startedMillis();
     }
 
     /**
-     * A jar that was loaded.
+     * A loaded plugin jar.
      *
-     * @param version empty: it does not say
-     * @param exchangeTypes the names of those that it brings
-     * @param routingFailures messages that it could not route
+     * @param version empty if its manifest has none
+     * @param exchangeTypes the names of the exchange types that it provides
+     * @param routingFailures counts the messages that it failed to route
      */
     public record Plugin(
             String name, String version, Path file, List<String> exchangeTypes, LongSupplier routingFailures) {}
 
     /**
-     * A port that is open.
+     * An open port.
      *
      * @param protocol such as amqp, amqp/ssl, http, https, http/prometheus
-     * @param certificates what it shows; null: it has no TLS
-     * @param authorities whose clients' certificates it trusts; null: none of its own
+     * @param certificates the chain that it presents; null without TLS
+     * @param authorities the CAs that it trusts for client certificates; null if none are configured
      */
     public record Listener(
             String protocol,

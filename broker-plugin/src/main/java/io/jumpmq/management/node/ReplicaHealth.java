@@ -59,12 +59,12 @@ public final class ReplicaHealth {
         return state == null ? node.name() : state.member().name();
     }
 
-    /** In alphabetical order. */
+    /** The names of these nodes, in alphabetical order. */
     public List<String> names(Stream<NodeId> ids) {
         return ids.map(this::name).sorted(Comparator.naturalOrder()).toList();
     }
 
-    /** How many replicas a queue asks for. The default size does not apply to a node on its own. */
+    /** How many replicas a queue asks for. The default size does not apply to a node outside a cluster. */
     public int requested(QueueRecord queue) {
         boolean isExplicit = queue.arguments().has("x-quorum-initial-group-size")
                 || queue.arguments().has("x-quorum-target-group-size")
@@ -103,7 +103,7 @@ public final class ReplicaHealth {
         return online.size() >= set.minimum() && online.stream().anyMatch(set::isComplete);
     }
 
-    /** Whether a queue of either type serves no clients. */
+    /** Whether a classic or quorum queue is unable to serve clients. */
     public boolean isDown(QueueRecord queue) {
         return isLeaderless(queue) || isBelowMinimum(queue);
     }

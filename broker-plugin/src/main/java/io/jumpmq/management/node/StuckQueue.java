@@ -9,9 +9,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The failing and paused keys of a queue that this node leads. Any thread; the values may be a moment old. */
+/**
+ * The failing and paused keys of a queue that this node leads. Any thread may read them; the values may be slightly out
+ * of date.
+ */
 public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMillis) {
-    /** Empty if this node does not lead the queue. */
+    /** The queue's stuck keys; empty if this node does not lead the queue. */
     public static Optional<StuckQueue> of(Node node, QueueRecord queue) {
         return Optional.ofNullable(
                         node.broker().queues().localQueue(queue.site().id()))
@@ -20,7 +23,7 @@ public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMil
                         queue, figures, figures.oldestAgeMillis(node.clock().nowMillis())));
     }
 
-    /** The queues that pass a test: those that are stuck longest first, then the oldest queues. */
+    /** The queues that pass a test, sorted by how long they have been stuck, longest first, and then by age. */
     public static Stream<StuckQueue> all(Node node, Collection<VirtualHost> vhosts, Predicate<StuckQueue> test) {
         return among(node, vhosts.stream().flatMap(VirtualHost::ordinaryQueues), test);
     }

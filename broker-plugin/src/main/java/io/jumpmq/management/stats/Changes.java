@@ -2,12 +2,14 @@ package io.jumpmq.management.stats;
 
 import java.util.Arrays;
 
-/** The history of some numbers, as the times at which they changed and their new values. Not thread-safe. */
+/**
+ * A time series of several numbers, stored as the times at which they changed and their new values. Not thread-safe.
+ */
 final class Changes {
     /** The length of a row: a time and the values. */
     private final int width;
 
-    /** The oldest first. */
+    /** The rows, the oldest first. */
     private long[] rows;
 
     private int count;
@@ -39,7 +41,7 @@ final class Changes {
         return Arrays.equals(rows, (count - 1) * width + 1, count * width, values, 0, values.length);
     }
 
-    /** Drops the oldest change if it is full. */
+    /** Appends a change. If the array is full, the oldest change is dropped. */
     void add(long atMillis, long... values) {
         if (isFull()) {
             remove(0);
@@ -49,7 +51,10 @@ final class Changes {
         count++;
     }
 
-    /** Of the changes up to a time, keeps only the first and those that tell the values at the multiples of a step. */
+    /**
+     * Reduces the resolution of old changes. Up to a time, it keeps only the first change and those that give the
+     * values at the multiples of a step.
+     */
     void thin(long untilMillis, long stepMillis) {
         for (int row = lastRowAt(untilMillis); row > 1; row--) {
             if (Math.floorDiv(millis(row) - 1, stepMillis) == Math.floorDiv(millis(row - 1) - 1, stepMillis)) {
@@ -78,7 +83,7 @@ final class Changes {
         return rows[row * width];
     }
 
-    /** What a number was at a time that is not before {@link #firstMillis}. */
+    /** The value of one number at a time, which must not be before {@link #firstMillis}. */
     long valueAt(long atMillis, int number) {
         return rows[lastRowAt(atMillis) * width + 1 + number];
     }

@@ -14,14 +14,20 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Asks connections what they are, each on its loop, and a few at a time: messages have their turn in between. */
+/**
+ * Collects the descriptions of connections on their event loops. It works in small batches, so that the loops handle
+ * messages in between.
+ */
 final class ConnectionSurvey {
-    /** A loop's turn ends with the connection by which so many connections and channels are described. */
+    /** A batch ends once this many connections and channels have been described. */
     static final int PER_TURN = 256;
 
     private ConnectionSurvey() {}
 
-    /** Tells of each that is still open, on the caller's thread, which is no loop's. */
+    /**
+     * Passes the description of each connection that is still open to the action. It blocks the calling thread, which
+     * must not be an event loop.
+     */
     static void forEach(Collection<Connections.Live> connections, Consumer<ConnectionInfo> action) {
         Map<Loop, Queue<Connections.Live>> unasked = new LinkedHashMap<>();
         for (Connections.Live connection : connections) {
@@ -37,7 +43,10 @@ final class ConnectionSurvey {
         }
     }
 
-    /** What is only submitted may be taken up in the very turn that has answered the question before. */
+    /**
+     * Runs a task after the loop has served its sockets again. A task that is merely submitted could run in the same
+     * turn as the previous batch.
+     */
     private static void runBehindSockets(Loop loop, Runnable task) {
         loop.submit(later -> loop.schedule(later, 0), task);
     }

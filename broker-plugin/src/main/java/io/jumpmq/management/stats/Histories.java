@@ -8,9 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last hour of queues, exchanges, connections and channels, for charts: ten minutes as they are sampled, the rest by
- * the minute. Only changes are stored, so an idle object needs neither samples nor further memory. At the memory limit,
- * existing histories get shorter and new objects get none. One thread adds, any reads.
+ * The last hour of statistics of queues, exchanges, connections and channels, for charts. The last ten minutes have
+ * every sample, and the rest one per minute. Only changes are stored, so an idle object needs neither samples nor
+ * further memory. At the memory limit, existing histories get shorter and new objects get none. One thread writes, and
+ * any thread may read.
  */
 final class Histories {
     private static final long FINE_MILLIS = 5_000;
@@ -70,9 +71,9 @@ final class Histories {
     }
 
     /**
-     * Adds samples of each number to its {@code …_details}, if they are wanted and there are any.
+     * Adds samples of each number to its {@code …_details}, if the request asks for samples and there are any.
      *
-     * @param names of the numbers of {@link #add}, in the same order
+     * @param names the names of the numbers that were passed to {@link #add}, in the same order
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, @Nullable SampleRange range) {
         Changes changes = range == null ? null : all.get(key);

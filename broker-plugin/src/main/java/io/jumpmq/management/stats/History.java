@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The samples of the last while, for charts. One thread adds, any reads. */
+/** A ring buffer of recent samples, for charts. One thread writes, and any thread may read. */
 final class History {
     private final long[] times;
     private final long[][] values;
@@ -27,10 +27,11 @@ final class History {
     }
 
     /**
-     * Adds the samples of each number to its {@code …_details}, the newest first, with their mean growth and their mean.
+     * Adds the samples of each number to its {@code …_details}, the newest first, with their average and their average
+     * rate.
      *
-     * @param age how far back, in seconds; null: no samples
-     * @param increment how far apart, in seconds
+     * @param age how far back the samples go, in seconds; null for no samples
+     * @param increment the interval between samples, in seconds
      */
     synchronized void describe(
             Map<String, @Nullable Object> document,
@@ -51,7 +52,7 @@ final class History {
                 if (times[newest] - times[at] > ageMillis) {
                     break;
                 }
-                // Half a second off is still in time.
+                // Allow half a second of jitter in the sampling times.
                 if (taken == Long.MAX_VALUE || taken - times[at] >= stepMillis - 500) {
                     taken = times[at];
                     Map<String, Long> sample = new LinkedHashMap<>();
@@ -64,7 +65,10 @@ final class History {
         }
     }
 
-    /** Adds the samples of a number to its {@code …_details}, the newest first, with their mean growth and their mean. */
+    /**
+     * Adds the samples of a number to its {@code …_details}, the newest first, with their average and their average
+     * rate.
+     */
     static void describe(Map<String, @Nullable Object> document, String name, List<Map<String, Long>> samples) {
         Map<String, @Nullable Object> details = new LinkedHashMap<>();
         if (document.get(name + "_details") instanceof Map<?, ?> there) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a node takes of its machine, and what it has done with its disk, in RabbitMQ's words and our own. */
+/** A node's resource use and disk activity, under RabbitMQ's field names and JumpMQ's own. */
 public final class NodeStats {
     static final List<String> LEVELS = List.of("mem_used", "fd_used", "sockets_used", "proc_used", "disk_free");
 
@@ -27,7 +27,7 @@ public final class NodeStats {
 
     private NodeStats() {}
 
-    /** In the order of {@link #LEVELS}. */
+    /** The current gauges, in the order of {@link #LEVELS}. */
     static long[] levels(Node node) {
         ProcessStats process = ProcessStats.now();
         return new long[] {
@@ -39,7 +39,7 @@ public final class NodeStats {
         };
     }
 
-    /** In the order of {@link #COUNTS}. */
+    /** The current counters, in the order of {@link #COUNTS}. */
     static long[] counts(StoreFigures store) {
         DiskCounters disk = store.disk();
         return new long[] {
@@ -53,12 +53,12 @@ public final class NodeStats {
         };
     }
 
-    /** Messages that were written to the disk, whatever for. */
+    /** The messages written to disk, whether for persistence or for paging. */
     public static long written(StoreFigures store) {
         return store.messages().written() + store.messages().pagedOut();
     }
 
-    /** Adds how long the disk has taken on average since the node started, in milliseconds. */
+    /** Adds the average durations of disk operations since the node started, in milliseconds. */
     static void describeTimes(Map<String, @Nullable Object> document, DiskCounters disk) {
         document.put("io_read_avg_time", average(disk.reads()));
         document.put("io_write_avg_time", average(disk.writes()));
@@ -70,7 +70,7 @@ public final class NodeStats {
         return count == 0 ? 0 : operations.nanos() / NANOS_PER_MILLI / count;
     }
 
-    /** The store, as RabbitMQ has none. */
+    /** The store's statistics, which have no counterpart in RabbitMQ. */
     public static Map<String, Object> store(StoreFigures store) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("segments", store.segments());

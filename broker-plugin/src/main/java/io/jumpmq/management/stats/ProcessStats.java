@@ -7,17 +7,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * This process as the operating system sees it.
+ * This process's resource use, as the operating system reports it.
  *
- * @param residentBytes memory in use; where the system does not tell, what the Java heap takes
- * @param openFiles -1 where the system does not tell
- * @param maxFiles likewise
+ * @param residentBytes the resident memory, or the size of the Java heap if the system does not report it
+ * @param openFiles the open file descriptors, or -1 if that is unknown
+ * @param maxFiles the limit on file descriptors, or -1 if that is unknown
  */
 public record ProcessStats(long residentBytes, long openFiles, long maxFiles) {
     private static final Path STATM = Path.of("/proc/self/statm");
     private static final long PAGE_BYTES = 4096;
 
-    /** As it is now. */
     public static ProcessStats now() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                 ? new ProcessStats(resident(), unix.getOpenFileDescriptorCount(), unix.getMaxFileDescriptorCount())

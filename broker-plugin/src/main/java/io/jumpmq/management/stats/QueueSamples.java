@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The rates and histories of the queues that run on this node. A sample visits only active queues. One thread samples, any reads. */
+/**
+ * The rates and histories of the queues that run on this node. A sample visits only active queues. One thread samples,
+ * and any thread may read.
+ */
 final class QueueSamples {
     private static final List<String> MESSAGES = List.of(
             "publish",
@@ -28,7 +31,7 @@ final class QueueSamples {
             "deliver_get",
             "get_empty");
 
-    /** The key of a queue's depths. The key of its counters is its record. */
+    /** The key under which a queue's depths are sampled. Its counters are sampled under the queue's record. */
     private record DepthsOf(QueueRecord queue) {}
 
     /** A queue's share of its virtual host's depths. */
@@ -39,7 +42,7 @@ final class QueueSamples {
     private final Histories histories;
     private final Rates rates = new Rates();
 
-    /** By store id. */
+    /** Each queue's share, by its id in the store. */
     private final Map<Long, Share> shares = new HashMap<>();
 
     /** The sums of the shares, for the virtual hosts that have messages. */
@@ -115,7 +118,7 @@ final class QueueSamples {
         }
     }
 
-    /** A virtual host's depths at the last sample. On the sampling thread. */
+    /** A virtual host's queue depths at the last sample. Call it on the sampling thread. */
     long[] depthsIn(String vhost) {
         long[] sum = byVhost.get(vhost);
         return sum == null ? new long[Statistics.DEPTHS.size()] : Arrays.copyOf(sum, sum.length);

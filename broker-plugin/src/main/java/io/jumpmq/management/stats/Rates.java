@@ -7,11 +7,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How fast numbers grow: from two samples of each, some seconds apart. Numbers that a sample leaves out count as
- * unchanged. One thread samples, any reads.
+ * Computes the rates of counters from two samples that are some seconds apart. Numbers that a sample leaves out count
+ * as unchanged. One thread samples, and any thread may read.
  */
 final class Rates {
-    /** The rates of what was sampled once, or is idle. */
+    /** The rates of an object that is idle or has been sampled only once. */
     private static final double[] STILL = {};
 
     private final Map<Object, Series> series = new ConcurrentHashMap<>();
@@ -38,7 +38,7 @@ final class Rates {
         return one.changedMillis < sampledMillis;
     }
 
-    /** A sample in the making. */
+    /** A sample that is being taken. */
     final class Sample {
 
         private final long atMillis;
@@ -47,12 +47,15 @@ final class Rates {
             this.atMillis = atMillis;
         }
 
-        /** What something, known by {@code key}, counts now. What was counted by somebody who has gone is no shrinking. */
+        /**
+         * Records the current counters of the object with this key. A sum can fall when a channel or connection closes;
+         * its rate is then 0 instead of negative.
+         */
         void add(Object key, long... values) {
             note(key, 0, values);
         }
 
-        /** As {@link #add}, for numbers that go up and down. */
+        /** As {@link #add}, for gauges, whose rates may be negative. */
         void addLevels(Object key, long... values) {
             note(key, Double.NEGATIVE_INFINITY, values);
         }
@@ -89,7 +92,7 @@ final class Rates {
         }
     }
 
-    /** Begins a sample. On the sampling thread. */
+    /** Begins a sample. Call it on the sampling thread. */
     Sample sample(long nowMillis) {
         return new Sample(nowMillis);
     }
@@ -98,23 +101,23 @@ final class Rates {
         series.remove(key);
     }
 
-    /** How fast one number of something grew, per second; 0 when there were no two samples yet. */
+    /** The rate per second of one of an object's numbers; 0 until there are two samples. */
     double of(Object key, int index) {
         Series known = series.get(key);
         double[] perSecond = known == null || isIdle(known) ? STILL : known.perSecond;
         return perSecond.length == 0 ? 0 : perSecond[index];
     }
 
-    /** Since when something's numbers are what they are, in milliseconds since 1970; null when the last two samples differ. */
+    /** When an object's numbers last changed, in epoch milliseconds; null if the last two samples differ. */
     @Nullable Long idleSince(Object key) {
         Series known = series.get(key);
         return known == null || !isIdle(known) ? null : Long.valueOf(known.changedMillis);
     }
 
     /**
-     * Adds numbers to a document, each with its rate beside it.
+     * Adds numbers to a document, each with its rate.
      *
-     * @param key as for {@link Sample#add}, and {@code values} in the same order
+     * @param key the key that was passed to {@link Sample#add}; {@code values} must have the same order as there
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, long... values) {
         for (int i = 0; i < values.length; i++) {
@@ -123,7 +126,7 @@ final class Rates {
         }
     }
 
-    /** A tenth of a message is as exact as anybody needs. */
+    /** Rounds a rate to one decimal place. */
     private static double rounded(double rate) {
         return Math.round(rate * 10) / 10.0;
     }

@@ -5,8 +5,8 @@ import io.jumpmq.management.http.HttpError;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which samples a request wants beside the present numbers: how far back, and how far apart. One answer has no more than
- * {@value #MAX_SAMPLES} of them; what a list has behind these comes without.
+ * The age and interval of the samples that a request asks for. One response has at most {@value #MAX_SAMPLES} samples;
+ * later items of a list have none.
  */
 final class SampleRange {
     private static final int MAX_SAMPLES = 50_000;
@@ -21,7 +21,7 @@ final class SampleRange {
     }
 
     /**
-     * What {@code NAME_age} and {@code NAME_incr} of a query say; null when it has not both.
+     * Reads the query parameters {@code NAME_age} and {@code NAME_incr}. Returns null unless both are present.
      *
      * @param name lengths, msg_rates or data_rates
      */
@@ -29,7 +29,7 @@ final class SampleRange {
         return of(call.query(name + "_age"), call.query(name + "_incr"));
     }
 
-    /** Likewise, of these two. */
+    /** Parses an age and an interval in seconds. Returns null unless both are present. */
     static @Nullable SampleRange of(@Nullable String age, @Nullable String increment) {
         return age == null || increment == null
                 ? null
@@ -43,7 +43,7 @@ final class SampleRange {
                 return seconds;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported below.
         }
         throw HttpError.badRequest("the sample " + what + " must be a number of seconds, not '" + text + "'");
     }
@@ -56,7 +56,7 @@ final class SampleRange {
         return stepMillis;
     }
 
-    /** Whether so many more have room in this answer; they are counted then. */
+    /** Whether this many more samples fit into the response. If they do, they are counted against its limit. */
     boolean hasRoomFor(int samples) {
         boolean has = samples <= left;
         if (has) {

@@ -4,11 +4,11 @@ import io.jumpmq.management.http.Call;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The samples that a request wants.
+ * The samples that a request asks for; each range is null if it asks for none.
  *
- * @param lengths of the numbers of messages in queues
- * @param messages of what is published, delivered and so on
- * @param octets of what goes through sockets
+ * @param lengths for queue lengths
+ * @param messages for message counters, such as publishes and deliveries
+ * @param octets for the bytes that sockets send and receive
  */
 public record SampleRanges(
         @Nullable SampleRange lengths,

@@ -22,17 +22,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the node counts, sampled every few seconds. */
+/** Samples the node's counters every few seconds, and adds them to documents with their rates and histories. */
 public final class Statistics {
     public static final int SAMPLE_SECONDS = 5;
 
-    /** An hour. */
+    /** The samples of one hour. */
     private static final int SAMPLES_KEPT = 720;
 
-    /** Those of single objects take at most this part of the heap. */
+    /** The histories of single objects may use the heap's size divided by this. */
     private static final int HISTORIES_OF_HEAP = 64;
 
-    /** What is counted for the node, a virtual host, a channel, in this order. */
+    /** The message counters of the node, a virtual host or a channel, in the order in which they are sampled. */
     static final List<String> MESSAGES = List.of(
             "publish",
             "confirm",
@@ -47,7 +47,7 @@ public final class Statistics {
             "deliver_get",
             "get_empty");
 
-    /** What is counted for the node beside that. */
+    /** The further message counters that only the node has. */
     private static final List<String> DISK = List.of("disk_reads", "disk_writes");
 
     static final List<String> DEPTHS = List.of("messages", "messages_ready", "messages_unacknowledged");
@@ -72,7 +72,7 @@ public final class Statistics {
         COUNTS
     }
 
-    /** One thing seen from one side. */
+    /** The key of a sampled series: an object, and a group of its numbers. */
     private record Key(Object what, Of side) {}
 
     private final Node node;
@@ -90,7 +90,7 @@ public final class Statistics {
         this.queues = new QueueSamples(node.broker().queues(), histories);
     }
 
-    /** Takes a sample. By one thread at a time. */
+    /** Takes a sample. Only one thread at a time may call this. */
     public void sample(long nowMillis) {
         Broker broker = node.broker();
         Rates.Sample sample = rates.sample(nowMillis);
@@ -159,7 +159,7 @@ public final class Statistics {
         }
     }
 
-    // What is counted, at this moment.
+    // Current values.
 
     /** All open connections. */
     public List<ConnectionInfo> connections() {
@@ -168,7 +168,9 @@ public final class Statistics {
         return all;
     }
 
-    /** When the heads of these queues were published, in seconds since 1970, by the queues' ids; of those that tell. */
+    /**
+     * The timestamps of these queues' first messages, in epoch seconds, by queue id. Queues without one are left out.
+     */
     public Map<Long, Long> headTimestamps(List<QueueRecord> queues) {
         Map<Long, Long> timestamps = new HashMap<>();
         Call.await(new OperatorChannel(node.broker()).stat(queues)).forEach((id, stat) -> {
@@ -180,7 +182,7 @@ public final class Statistics {
         return timestamps;
     }
 
-    /** What all channels have done. */
+    /** The message counters, summed over all channels. */
     private long[] messages() {
         long[] all = new long[MESSAGES.size()];
         for (Loop loop : node.broker().loops()) {
@@ -248,7 +250,7 @@ public final class Statistics {
         return depth;
     }
 
-    // As documents.
+    // Documents.
 
     public Map<String, @Nullable Object> describeNode(Call call) {
         Map<String, @Nullable Object> stats = new LinkedHashMap<>();
@@ -259,7 +261,7 @@ public final class Statistics {
         return stats;
     }
 
-    /** What the node takes of its machine, and has done with its disk. */
+    /** Adds the node's resource use and disk activity. */
     public void describeFigures(Map<String, @Nullable Object> document, Call call) {
         StoreFigures store = node.broker().store().figures();
         rates.describe(document, Of.LEVELS, NodeStats.LEVELS, NodeStats.levels(node));
@@ -284,7 +286,7 @@ public final class Statistics {
         return churn;
     }
 
-    /** A virtual host's depths, and what its open channels have done. */
+    /** Adds a virtual host's queue depths, and the traffic of its open connections and channels. */
     public void describe(
             Map<String, @Nullable Object> document,
             VirtualHost vhost,
@@ -311,17 +313,17 @@ public final class Statistics {
         queues.describe(document, queue, figures, ranges);
     }
 
-    /** Since when nothing has come into a queue, left it or changed its place there; null while something does. */
+    /** When a message last entered the queue, left it or changed its state there; null while the queue is active. */
     public @Nullable Long idleSince(QueueRecord queue) {
         return queues.idleSince(queue);
     }
 
-    /** Since when a channel has neither published nor got nor acknowledged anything; null while it does. */
+    /** When a channel last published, received or acknowledged a message; null while it is active. */
     public @Nullable Long idleSince(ChannelCounters channel) {
         return rates.idleSince(channel);
     }
 
-    /** Numbers with their rates, and with their samples if these are wanted. */
+    /** Adds numbers with their rates, and with their samples if the request asks for them. */
     private void describe(
             Map<String, @Nullable Object> document,
             Object key,
