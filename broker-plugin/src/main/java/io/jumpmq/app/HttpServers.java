@@ -72,7 +72,7 @@ final class HttpServers implements AutoCloseable {
         }
         local.publish(
                 listener); // Before listening, or a waiting command could reach the port without the secret and be
-                           // refused.
+        // refused.
         int port = management.listen(listener.address(), https);
         local.publish(listener.at(port));
         return port;

@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator changes while clients are connected, and what of it is there after a restart. */
+/** Changes through the embedding API take effect while clients are connected, and survive a restart. */
 class AdministrationTest {
     @TempDir
     private Path folder = Path.of("");
@@ -42,7 +42,7 @@ class AdministrationTest {
     }
 
     @Test
-    void aPolicyTakesEffectOnAQueueThatIsThere() throws Exception {
+    void aPolicyTakesEffectOnAnExistingQueue() throws Exception {
         try (JumpMq broker = start();
                 Connection connection = connect(broker, "/");
                 Channel channel = connection.createChannel()) {
@@ -69,7 +69,7 @@ class AdministrationTest {
     }
 
     @Test
-    void whatWasSetIsThereAfterARestart() throws Exception {
+    void virtualHostsPermissionsAndPoliciesSurviveARestart() throws Exception {
         try (JumpMq broker = start()) {
             broker.addVhost("tests");
             broker.setPermissions("tests", "guest", "^mine", ".*", ".*");
@@ -85,14 +85,14 @@ class AdministrationTest {
                     .isInstanceOf(IOException.class)
                     .cause()
                     .hasMessageContaining("access to queue 'yours' in vhost 'tests' refused for user 'guest'");
-            // Permissions count at once, for connections that are open as well.
+            // New permissions apply at once, also to open connections.
             broker.setPermissions("tests", "guest", ".*", ".*", ".*");
             connection.createChannel().queueDeclare("yours", true, false, false, Map.of());
         }
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void changesToAMissingUserOrPolicyAreRefused() {
         try (JumpMq broker = start()) {
             assertThatThrownBy(() -> broker.setPermissions("/", "nobody", "", "", ""))
                     .isInstanceOf(AmqpException.class)

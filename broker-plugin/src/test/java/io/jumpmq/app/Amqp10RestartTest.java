@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Messages of AMQP 1.0 are kept as they came, and are the same for clients of both protocols after a restart. */
+/** AMQP 1.0 messages are stored as they arrived. After a restart, clients of both protocols receive them unchanged. */
 class Amqp10RestartTest {
 
     @TempDir
@@ -56,7 +56,7 @@ class Amqp10RestartTest {
         }
     }
 
-    /** All but the last are values, to clients of 0-9-1 encoded ones. */
+    /** All bodies but the last are AMQP values, which AMQP 0-9-1 clients receive encoded. */
     private static List<Message<?>> messages() throws Exception {
         return List.of(
                 Message.create("text"),

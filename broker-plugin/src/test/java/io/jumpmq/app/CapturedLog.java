@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** Collects a logger's lines from INFO up, each as its level and text, until it is closed. Any thread. */
+/** Collects a logger's lines from INFO up, each as its level and text, until it is closed. Thread-safe. */
 public final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final List<String> lines = new CopyOnWriteArrayList<>();
     private final Logger logger;

@@ -29,9 +29,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client on each node declares, binds, unbinds and sets weights, whatever happens to the nodes; what they are told has to be
- * linearizable. They contend for one queue, and then for the next: queues do not depend on each other, so each has a short history of its
- * own. No two operations on a queue write the same number, so an answer tells which one came before.
+ * Checks that catalog operations are linearizable. A client on each node declares, binds, unbinds and sets weights,
+ * whatever happens to the nodes. The clients contend for one queue at a time. Queues do not depend on each other, so
+ * each has its own short history. No two operations on a queue write the same number, so a response shows which
+ * operation came before.
  */
 final class CatalogHistory implements AutoCloseable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -39,10 +40,10 @@ final class CatalogHistory implements AutoCloseable {
     private static final String RING = "rings/%2F/" + EXCHANGE;
     private static final int OPERATIONS_PER_QUEUE = 30;
 
-    /** All clients ask on the same beat, so that their operations overlap. */
+    /** All clients send at the same instants, this far apart, so that their operations overlap. */
     private static final long BEAT_NANOS = 100_000_000;
 
-    /** The model of a queue; weight 0: it is not bound. */
+    /** The model of a queue. Weight 0 means that it is not bound. */
     private record State(boolean exists, int weight) {
         Optional<State> when(Predicate<State> condition) {
             return Optional.of(this).filter(condition);
@@ -109,7 +110,7 @@ final class CatalogHistory implements AutoCloseable {
         }
     }
 
-    /** Null: the node is down. */
+    /** Opens a new channel; returns null if the node is down. */
     private static @Nullable Channel reopen(NodeProcess node, @Nullable Channel before) {
         try {
             Connection connection = before == null ? null : before.getConnection();
@@ -166,7 +167,7 @@ final class CatalogHistory implements AutoCloseable {
             }
         }
 
-        /** The answer tells the weight before, unless the node has applied very much since. */
+        /** Sets a weight. The response shows the previous weight, unless the node has applied many changes since. */
         void setWeight(int weight) throws IOException {
             Effect set = state -> state.bind(weight);
             HttpResponse<String> answer =
@@ -219,7 +220,7 @@ final class CatalogHistory implements AutoCloseable {
         return weights;
     }
 
-    /** Stops the clients, and checks what they were told together with what each node has in the end. */
+    /** Stops the clients, and checks their responses together with each node's final state. */
     void check() throws Exception {
         close();
         for (Future<?> client : clients) {
@@ -240,7 +241,10 @@ final class CatalogHistory implements AutoCloseable {
         assertThat(unknown).isLessThan(tickets.get() / 2);
     }
 
-    /** Reads are local: a change through the node has it apply all that came before. */
+    /**
+     * Reads the weights from a node. Reads are local, so it first makes a change through the node, which forces it to
+     * apply all earlier ones.
+     */
     private void readWeights(NodeProcess node) {
         List<Call> reads = histories.keySet().stream()
                 .map(queue -> new Call(node, queue, "read"))

@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How fast a broker, or a cluster, changes what there is: binds one after the other, then declares of durable queues without waiting for
- * each. Its argument is the AMQP URI of a node, JumpMQ's or RabbitMQ's; what it made is deleted again.
+ * Measures how fast a broker or cluster changes its metadata: first sequential binds, then pipelined declarations of
+ * durable queues. Its argument is the AMQP URI of a JumpMQ or RabbitMQ node. It deletes what it has created.
  */
 public final class CatalogSpeed {
     private static final int BINDS = 300;
@@ -18,8 +18,8 @@ public final class CatalogSpeed {
 
     private CatalogSpeed() {}
 
-    /** Measures and prints. */
-    @SuppressWarnings("SystemOut") // That is what it is for.
+    /** Runs the measurements and prints their results. */
+    @SuppressWarnings("SystemOut") // The program prints its results.
     public static void main(String[] arguments) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(arguments[0]);

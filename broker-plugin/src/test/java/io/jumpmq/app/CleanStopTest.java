@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** After a stop in order, what was delivered before says so, and nothing else does. */
+/** After a clean stop, exactly the messages that were delivered before are marked as redelivered. */
 class CleanStopTest {
     @TempDir
     Path folder = Path.of("");
@@ -52,7 +52,7 @@ class CleanStopTest {
         return channel.basicGet("ranked", false).getEnvelope().getDeliveryTag();
     }
 
-    /** All that is there, each with whether it says that it was delivered before; it stays unacknowledged. */
+    /** Fetches all messages without acknowledging them, and returns each body with its redelivered flag. */
     private static Map<String, Boolean> redelivered(Channel channel) throws Exception {
         Map<String, Boolean> all = new TreeMap<>();
         GetResponse message = channel.basicGet("ranked", false);
@@ -64,16 +64,16 @@ class CleanStopTest {
     }
 
     @Test
-    void ofAQueueWithPriorities() throws Exception {
+    void aPriorityQueueMarksOnlyDeliveredMessagesAsRedelivered() throws Exception {
         run(channel -> {
             publish(channel, 1, 3, 2, 9, 4, 8);
-            channel.basicAck(get(channel), false); // 9
-            get(channel); // 8 is not settled when the broker stops,
-            channel.basicReject(get(channel), true); // and 4 has come back.
+            channel.basicAck(get(channel), false); // Acknowledges message 9.
+            get(channel); // Message 8 is still unacknowledged when the broker stops.
+            channel.basicReject(get(channel), true); // Requeues message 4.
         });
         run(channel -> {
             publish(channel, 7);
-            assertThat(get(channel)).isEqualTo(1); // 8
+            assertThat(get(channel)).isEqualTo(1); // Fetches message 8 again.
         });
         run(channel -> assertThat(redelivered(channel))
                 .isEqualTo(
@@ -82,7 +82,7 @@ class CleanStopTest {
     }
 
     @Test
-    void ofAQueueWithPrioritiesThatIsStoppedAgainAtOnce() throws Exception {
+    void theRedeliveredFlagsSurviveASecondStopWithoutDeliveries() throws Exception {
         run(channel -> {
             publish(channel, 1, 3, 2);
             get(channel);

@@ -46,8 +46,8 @@ import org.springframework.amqp.rabbitmq.client.SingleAmqpConnectionFactory;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 
 /**
- * Other people's clients, unmodified, against the built jar. One that is not installed is skipped, unless {@code
- * -Dclients.required=true}: then it fails.
+ * Runs unmodified third-party clients against the built jar. The test of a client that is not installed is skipped, or
+ * fails with {@code -Dclients.required=true}.
  */
 @Tag("slow")
 class ClientsIT {
@@ -62,7 +62,7 @@ class ClientsIT {
     private static int port;
     private static int tlsPort;
 
-    /** Only to have a value before {@link #start}. */
+    /** A placeholder for the field until {@link #start} sets it. */
     private static Process startLater() {
         try {
             return new ProcessBuilder("true").start();
@@ -124,7 +124,7 @@ class ClientsIT {
         return Path.of(System.getProperty("java.home"), "bin", "java").toString();
     }
 
-    /** Runs a program to its end, which has to be a good one. */
+    /** Runs a program, expects it to succeed, and returns its output. */
     private static String run(String... command) throws Exception {
         return run(List.of(command));
     }
@@ -143,13 +143,13 @@ class ClientsIT {
         return text;
     }
 
-    /** Skips what cannot be run here, or fails if it has to be. */
+    /** Skips the test if the probe command fails, or fails the test if clients are required. */
     private static void need(String what, String... probe) throws Exception {
         assumeTrue(Installed.has(what, probe), "not installed: " + what);
     }
 
     @Test
-    void pikaPlaysTheTutorials() throws Exception {
+    void pikaRunsRabbitMqsTutorials() throws Exception {
         need("pika (python3-pika)", python(), "-c", "import pika");
         assertThat(run(python(), PROGRAMS.resolve("tutorials.py").toString(), String.valueOf(port)))
                 .contains("hello works", "consistent_hash works")
@@ -239,7 +239,7 @@ class ClientsIT {
     }
 
     @Test
-    void springSendsListensConfirmsAndAsks() throws Exception {
+    void springSendsListensConfirmsAndMakesRequestReplyCalls() throws Exception {
         CachingConnectionFactory factory = new CachingConnectionFactory("127.0.0.1", port);
         factory.setPublisherConfirmType(CachingConnectionFactory.ConfirmType.CORRELATED);
         factory.setPublisherReturns(true);
@@ -293,7 +293,7 @@ class ClientsIT {
                             .ack())
                     .isTrue();
             assertThat(String.valueOf(nowhere.getReturned())).contains("NO_ROUTE");
-            template.stop(); // Its listener for replies would look for the broker for ever.
+            template.stop(); // Otherwise its reply listener would keep reconnecting.
             container.stop();
         } finally {
             factory.destroy();

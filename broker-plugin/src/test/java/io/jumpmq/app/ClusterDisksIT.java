@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes on this machine, and something wrong with their files. */
+/** A cluster of three processes whose files are damaged, outdated or on a full disk. */
 @Tag("sweep")
 class ClusterDisksIT {
     private static final int KILLS = Integer.getInteger("cluster.kills", 3);
@@ -62,9 +62,12 @@ class ClusterDisksIT {
         return names;
     }
 
-    /** Queues that somebody was told of, while all three are killed in the middle of it, one of them within a write. */
+    /**
+     * Kills all three nodes while clients declare queues, one of them during a write. Every confirmed queue must
+     * survive.
+     */
     @Test
-    void whatWasAnsweredIsThereAfterAllWereKilledAtOnce() throws Exception {
+    void confirmedDeclarationsSurviveAKillOfAllNodes() throws Exception {
         Set<String> answered = new ConcurrentSkipListSet<>();
         for (int round = 0; round < KILLS; round++) {
             AtomicBoolean over = new AtomicBoolean();
@@ -104,14 +107,14 @@ class ClusterDisksIT {
                 answered.add(prefix + i);
             }
         } catch (Exception e) {
-            // It was killed.
+            // The node was killed.
         }
     }
 
     /** {@code -Dcluster.disk=} names an empty file system of some 40 MB, such as a tmpfs. */
     @Test
     @EnabledIfSystemProperty(named = "cluster.disk", matches = ".+")
-    void aNodeWhoseDiskIsFullGoesOnAndCatchesUp() throws Exception {
+    void aNodeWhoseDiskIsFullKeepsRunningAndCatchesUp() throws Exception {
         NodeProcess small = nodes.get(2);
         small.stop();
         Path disk = Path.of(System.getProperty("cluster.disk"));
@@ -153,9 +156,12 @@ class ClusterDisksIT {
         }
     }
 
-    /** A vote or an entry that may be lost is never guessed; the rest goes on, and the node comes back as another one. */
+    /**
+     * A node never guesses a vote or log entry that it may have lost. The others continue, and it rejoins as a new
+     * node.
+     */
     @Test
-    void aNodeWithoutAllOfItsLogIsRefusedAndComesBackAsANewOne() throws Exception {
+    void aNodeWithADamagedLogRefusesToStartAndRejoinsAsANewNode() throws Exception {
         NodeProcess damaged = nodes.get(2);
         try (Connection connection = damaged.connect()) {
             Channel channel = connection.createChannel();
@@ -208,7 +214,7 @@ class ClusterDisksIT {
         damaged.kill();
     }
 
-    /** It would vote a second time with its vote. */
+    /** The copy would cast the original's vote a second time. */
     @Test
     void aCopyOfANodeDoesNotServe() throws Exception {
         NodeProcess original = nodes.get(2);
@@ -240,12 +246,12 @@ class ClusterDisksIT {
     }
 
     @Test
-    void aNodeThatIsSetBackGetsWhatItHasLost() throws Exception {
+    void aNodeRestoredFromAnOldBackupCatchesUp() throws Exception {
         NodeProcess restored = nodes.get(1);
         restored.stop();
         Path backup = folder.resolve("backup");
         copy(restored.directory(), backup);
-        for (int i = 0; i < 2; i++) { // What starts then has had a successor already.
+        for (int i = 0; i < 2; i++) { // The restored node will reuse an incarnation that had successors.
             restored.start().awaitReady();
             declare(restored, "between-" + i);
             restored.stop();
@@ -261,9 +267,12 @@ class ClusterDisksIT {
         }
     }
 
-    /** Of three nodes one was away and one is set back: nobody else knows what they have agreed on since, and this must not pass for one catalog. */
+    /**
+     * Of three nodes, one missed a change and one is restored from before it. Only the third has that change, so its
+     * catalog must not be taken for the same as theirs.
+     */
     @Test
-    void whoKnowsMoreThanAllOthersTogetherSaysSo() throws Exception {
+    void aNodeWithChangesThatTheMajorityHasLostReportsItsDivergedLog() throws Exception {
         NodeProcess knows = nodes.get(0);
         NodeProcess restored = nodes.get(1);
         restored.stop();
@@ -297,7 +306,9 @@ class ClusterDisksIT {
     private static List<Path> consensusFiles(NodeProcess node) throws IOException {
         try (Stream<Path> files = Files.list(node.directory().resolve("consensus"))) {
             List<Path> all = files.sorted().toList();
-            return all.stream().filter(file -> !file.equals(all.get(1))).toList(); // It waits for the next snapshot.
+            return all.stream()
+                    .filter(file -> !file.equals(all.get(1)))
+                    .toList(); // That file is unused until the next snapshot.
         }
     }
 
@@ -307,7 +318,7 @@ class ClusterDisksIT {
             return;
         }
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            for (int at : new int[] {20, 532}) { // In the head of a log, or in both notes.
+            for (int at : new int[] {20, 532}) { // These offsets hit a log's header, or both copies of a note.
                 open.seek(at);
                 int there = open.read();
                 open.seek(at);

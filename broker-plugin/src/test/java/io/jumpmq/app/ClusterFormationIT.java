@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How processes become a cluster by other ways than a secret and the address of one of them. */
+/** The ways to form a cluster other than a shared secret and one node's address. */
 @Tag("slow")
 class ClusterFormationIT {
     @TempDir
@@ -54,9 +54,12 @@ class ClusterFormationIT {
         return TestCertificate.of(folder, name, 30).signedBy(authority, name);
     }
 
-    /** Without a secret: who shows a certificate of the cluster's authority is let in, whoever else knows that authority is not. */
+    /**
+     * Without a secret, a node is admitted if it presents a certificate from the cluster's CA. Merely trusting that CA
+     * is not enough.
+     */
     @Test
-    void byCertificates() throws Exception {
+    void certificatesAloneFormACluster() throws Exception {
         TestCertificate authority = TestCertificate.authority(folder, "authority");
         NodeProcess first = node("127.0.0.1");
         first.startWith(tls(first, signed("one", authority), authority)).awaitReady();
@@ -84,9 +87,9 @@ class ClusterFormationIT {
         return all;
     }
 
-    /** Each has an address of its own, and the last of them is there first. */
+    /** Each node has its own address, and the one with the highest address starts first. */
     @Test
-    void byTheAddressesOfAName() throws IOException {
+    void theAddressesOfADnsNameFormACluster() throws IOException {
         Path hosts = Files.writeString(
                 folder.resolve("hosts"), "127.0.0.3 nodes.test\n127.0.0.1 nodes.test\n127.0.0.2 nodes.test\n");
         for (int i = 1; i <= 3; i++) {

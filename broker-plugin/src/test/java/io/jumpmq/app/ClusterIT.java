@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes on this machine: whoever is asked, killed, stopped and started again, all nodes send each key to the same queue. */
+/**
+ * A cluster of three processes. All nodes send each key to the same queue, whichever nodes are killed, stopped or
+ * restarted.
+ */
 @Tag("slow")
 class ClusterIT {
     private static final int KEYS = 100_000;
@@ -38,10 +41,10 @@ class ClusterIT {
     private static final int QUEUES = 12;
     private static final String RING = "rings/%2F/orders";
 
-    /** Beyond an election, and far below the time for which a request may wait. */
+    /** Longer than an election, and far shorter than a request's timeout. */
     private static final long AT_ONCE_MILLIS = 8_000;
 
-    /** Each test finds all three at work, and leaves them so. */
+    /** Each test starts with all three nodes running, and must leave them running. */
     private static final List<NodeProcess> NODES = new ArrayList<>();
 
     private static final Map<String, NodeProcess> HOMES = new HashMap<>();
@@ -96,7 +99,7 @@ class ClusterIT {
         bound++;
     }
 
-    /** Where keys go by what a node knows of the ring. */
+    /** The queue of each key, according to a node's copy of the ring. */
     private static String[] placement(NodeProcess node) {
         JsonNode ring = node.get(RING);
         List<String> buckets = new ArrayList<>();
@@ -119,7 +122,7 @@ class ClusterIT {
         return placement;
     }
 
-    /** All of these agree, and their answer is that keys go there. */
+    /** Waits until these nodes agree on the ring, and returns the queue of each key. */
     private static String[] agreed(List<NodeProcess> alive) {
         for (NodeProcess node : alive) {
             NodeProcess.await(node.name + " sees one ring", () -> {
@@ -215,7 +218,7 @@ class ClusterIT {
         assertLand(keys);
     }
 
-    /** Where keys go after that, when the old leader is back. */
+    /** Kills the leader, binds another queue and restarts the old leader. Returns the new queue of each key. */
     private static String[] killLeaderAndBind(RoutedKeys keys) throws Exception {
         assertLand(keys);
         NodeProcess killed = leader();
@@ -243,7 +246,7 @@ class ClusterIT {
     }
 
     @Test
-    void aLeaderWhoseFlushFailsEndsAndComesBack() throws Exception {
+    void aLeaderWhoseFlushFailsExitsAndRejoinsAfterARestart() throws Exception {
         assumeTrue(Installed.has("strace", "strace", "-V"), "not installed: strace");
         bind(NODES.get(0), NODES.get(1));
         NodeProcess failing = leader();
@@ -269,7 +272,7 @@ class ClusterIT {
         agreed(NODES);
     }
 
-    /** Has the system answer each flush of a node's consensus log with an error, until the node has ended. */
+    /** Makes every flush of a node's consensus log fail, until the node has exited. */
     private static Process failFlushes(NodeProcess node) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of("strace", "-f", "-p", node.pid(), "-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO"));
@@ -282,7 +285,7 @@ class ClusterIT {
     }
 
     @Test
-    void aMinorityRefusesChangesAtOnceAndAllComeBackFromAnything() throws Exception {
+    void aMinorityRefusesChangesAtOnceAndTheClusterRecoversFromAKillOfAllNodes() throws Exception {
         bind(NODES.get(0), NODES.get(1));
         bind(NODES.get(1), NODES.get(2));
         String[] before = agreed(NODES);
@@ -324,7 +327,7 @@ class ClusterIT {
         assertDelayedSurvived(left);
     }
 
-    /** One message that is due while the nodes are down, and one that stays pending. */
+    /** Publishes one message that becomes due while the nodes are down, and one that stays pending. */
     private static void publishDelayed(NodeProcess node) throws Exception {
         try (Connection connection = node.connect()) {
             Channel channel = connection.createChannel();

@@ -26,9 +26,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients on every node of a cluster, which come back when their node does: one publishes to a ring through each, and each queue has a consumer, most of
- * them on a node that is not its home. They keep a ledger, and whatever contradicts it is wrong: a message that was confirmed and never comes, one that nobody
- * has published, one that comes twice and is not marked, one that comes before its publisher's earlier ones, a key that changes its queue.
+ * Clients on every node of a cluster, which reconnect when their node returns. One publishes to a ring through each
+ * node, and each queue has a consumer, mostly on a node other than its leader. They keep a ledger, and report these
+ * faults: a confirmed message that never arrives, a message that was never published, a duplicate without the
+ * redelivered flag, a message that overtakes an earlier one of its publisher, and a key that changes its queue.
  */
 final class ClusterLoad {
     private static final long PATIENCE_SECONDS = 120;
@@ -50,12 +51,17 @@ final class ClusterLoad {
     private volatile boolean publishes = true;
     private volatile boolean consumes = true;
 
-    /** Begins. */
+    /** Starts the clients, for queues without replicas. */
     ClusterLoad(List<NodeProcess> nodes, String exchange, List<String> queues) {
         this(nodes, exchange, queues, false);
     }
 
-    /** @param areReplicated whether the queues fail over: then a nack or a cancel is wrong, and marked messages may come again at any time */
+    /**
+     * Starts the clients.
+     *
+     * @param areReplicated whether the queues fail over; if so, a nack or a cancel is a fault, and messages with the
+     *     redelivered flag may repeat at any time
+     */
     ClusterLoad(List<NodeProcess> nodes, String exchange, List<String> queues, boolean areReplicated) {
         this.exchange = exchange;
         this.areReplicated = areReplicated;
@@ -70,7 +76,10 @@ final class ClusterLoad {
         consumers.forEach(consumer -> consumer.thread.start());
     }
 
-    /** Waits until every publisher has had a confirm, and every queue has delivered something, that belongs to the time after this call. */
+    /**
+     * Waits until every publisher has a confirm for a message published after this call, and every queue has delivered
+     * such a message.
+     */
     void awaitProgress() {
         Map<String, Integer> before = new HashMap<>();
         publishers.values().forEach(publisher -> before.put(publisher.name, publisher.published()));
@@ -95,7 +104,7 @@ final class ClusterLoad {
         return Objects.requireNonNull(publishers.get(name), name);
     }
 
-    /** Publishes no more, waits until everything has been consumed, and looks into the ledger. All nodes have to be up. */
+    /** Stops publishing, waits until everything has been consumed, and checks the ledger. All nodes must be up. */
     void check() throws InterruptedException {
         publishes = false;
         for (Publisher publisher : publishers.values()) {
@@ -126,14 +135,14 @@ final class ClusterLoad {
         assertThat(confirmed).isPositive();
     }
 
-    /** Publishes through one node; its messages have numbers. */
+    /** Publishes numbered messages through one node. */
     private final class Publisher {
         final String name;
         final Thread thread;
         private final NodeProcess node;
         private final SplittableRandom sizes;
 
-        // Guarded by this. By the numbers of messages.
+        // Guarded by this. The sets are indexed by message number.
         private final BitSet confirmed = new BitSet();
         private final BitSet delivered = new BitSet();
         private final BitSet acknowledged = new BitSet();
@@ -152,7 +161,7 @@ final class ClusterLoad {
                 try (Connection connection = node.connect()) {
                     publish(connection.createChannel());
                 } catch (Exception e) {
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS)); // It is down.
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS)); // The node is down.
                 }
             }
         }
@@ -174,7 +183,8 @@ final class ClusterLoad {
                     });
             while (publishes
                     && channel
-                            .isOpen()) { // Whoever waits for confirms does not notice otherwise that its node is gone.
+                            .isOpen()) { // Otherwise a publisher that waits for confirms would not notice that its node
+                                         // is gone.
                 for (int i = 0; i < BURST && open.size() < MAX_UNCONFIRMED; i++) {
                     int number = next();
                     open.put(channel.getNextPublishSeqNo(), number);
@@ -225,7 +235,7 @@ final class ClusterLoad {
             queues[number % KEYS] = queue;
         }
 
-        /** An acknowledgement may arrive, from now on. */
+        /** Records that a message's acknowledgement may reach the broker from now on. */
         synchronized void acknowledged(int number) {
             acknowledged.set(number);
         }
@@ -241,7 +251,7 @@ final class ClusterLoad {
         }
     }
 
-    /** Consumes one queue through one node, whether or not that is its home. */
+    /** Consumes one queue through one node, whether or not that node leads the queue. */
     private final class Consumer {
         final String queue;
         final Thread thread;
@@ -260,7 +270,7 @@ final class ClusterLoad {
                     new Session(this, connection.createChannel()).run();
                 } catch (Exception e) {
                     LockSupport.parkNanos(
-                            TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS)); // Its node is down, or its home.
+                            TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS)); // Its node or the queue's leader is down.
                 }
             }
         }
@@ -274,7 +284,7 @@ final class ClusterLoad {
         }
     }
 
-    /** From a consumer's subscription until that is over: in this time each message comes once, in its publisher's order. */
+    /** One subscription of a consumer. During it, each message must arrive once, in its publisher's order. */
     private final class Session {
         private final Consumer consumer;
         private final Channel channel;

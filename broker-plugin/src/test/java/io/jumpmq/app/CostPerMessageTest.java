@@ -32,15 +32,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a message of 1,000 bytes costs the broker, in what can be counted whatever else the machine does: memory that its threads allocate, how
- * often they sleep and are woken, their system calls that read or write, what is appended to the log. The bounds are a quarter above what was usual when they were set, twice that for
- * sleeps and for calls in batches, which depend on who is quicker: whoever exceeds one has made every message dearer.
+ * Limits what a message of 1,000 bytes costs the broker, in counts that do not depend on the machine's load: the memory
+ * that its threads allocate, how often they sleep, their read and write system calls, and the bytes appended to the
+ * log. The limits are a quarter above the usual values when they were set. The margin is twice that for sleeps and for
+ * calls in batches, which depend on timing. A change that exceeds a limit has made every message more expensive.
  */
 @Tag("slow")
 class CostPerMessageTest {
     private static final String THREADS = "jumpmq-";
 
-    /** The thread that writes the log, of whose name Linux knows 15 characters; another one makes files ready for it. */
+    /**
+     * The thread that writes the log, with its name cut to Linux's 15 characters. Another thread prepares its files.
+     */
     private static final String WRITER = "jumpmq-store-wr";
 
     private static final int BATCH = 64;
@@ -89,7 +92,7 @@ class CostPerMessageTest {
             long sleeps = 0;
             long written = 0;
             SocketCounters sockets = broker.counters().sockets(broker.loops().get(0));
-            long calls = sockets.reads() + sockets.writes(); // Linux counts neither recv nor send.
+            long calls = sockets.reads() + sockets.writes(); // Linux counts neither recv nor send as I/O calls.
             try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
                 for (Path task : tasks) {
                     try {
@@ -102,7 +105,7 @@ class CostPerMessageTest {
                             written += number(task.resolve("io"), "wchar:");
                         }
                     } catch (IOException e) {
-                        // A thread of somebody else's has just ended.
+                        // An unrelated thread has just ended.
                     }
                 }
             }
@@ -119,7 +122,7 @@ class CostPerMessageTest {
         }
     }
 
-    /** For each message. */
+    /** The work per message. */
     private record Cost(double allocatedBytes, double sleeps, double calls, double writtenBytes) {
         static Cost of(Work before, Work after, int messages) {
             return new Cost(
@@ -138,11 +141,14 @@ class CostPerMessageTest {
     }
 
     private interface Answer {
-        /** Returns when so many messages in all have been answered. */
+        /** Returns once this many messages in total have been confirmed or delivered. */
         void await(int messages) throws IOException;
     }
 
-    /** Publishes batches, each when the one before is answered; the first half of them is for the compiler. */
+    /**
+     * Publishes batches, each after the previous one is answered. The first half warms up the JIT compiler, and is not
+     * measured.
+     */
     private Cost cost(int batches, int batch, byte[] properties, Answer answer) throws IOException {
         ByteBuf out = Unpooled.buffer();
         for (int i = 0; i < batch; i++) {
@@ -163,7 +169,7 @@ class CostPerMessageTest {
 
     private int answered;
 
-    /** Reads on until so many bodies have come. */
+    /** Reads until this many message bodies have arrived in total. */
     private void awaitBodies(int count) throws IOException {
         while (answered < count) {
             if (readFrame() == FrameReader.BODY) {
@@ -172,14 +178,14 @@ class CostPerMessageTest {
         }
     }
 
-    /** Reads on until everything up to this message is confirmed. */
+    /** Reads until all messages up to this one are confirmed. */
     private void awaitConfirm(int message) throws IOException {
         while (answered < message) {
             readFrame();
         }
     }
 
-    /** Notes what a confirm says. Returns the frame's type. */
+    /** Reads a frame, records it if it is a confirm, and returns its type. */
     private int readFrame() throws IOException {
         int type = in.readUnsignedByte();
         in.readShort();
@@ -223,7 +229,7 @@ class CostPerMessageTest {
         cost(500, BATCH, PERSISTENT, this::awaitConfirm).requireAtMost(1_950, 0.25, 0.2, 1_350);
     }
 
-    /** Timing decides which are written: the bounds allow for half of them. */
+    /** Timing decides which messages are written to disk. The limits allow for half of them. */
     @Test
     void persistentMessagesThatAreAcknowledgedAtOnce() throws IOException {
         send(new Method.ConfirmSelect(false));
@@ -239,7 +245,7 @@ class CostPerMessageTest {
         cost.requireAtMost(3_900, 5, 6.3, 600);
     }
 
-    /** Each is worth one flush: the note of what was flushed goes with the next message. */
+    /** Each message costs one flush, because the record of what was flushed is written with the next message. */
     @Test
     void persistentMessagesOneByOne() throws IOException {
         send(new Method.ConfirmSelect(false));

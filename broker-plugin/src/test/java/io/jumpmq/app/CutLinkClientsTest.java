@@ -106,7 +106,7 @@ class CutLinkClientsTest {
     }
 
     @Test
-    void theOtherEndClosesTheClientsOfClassicQueuesBehindTheCut() throws Exception {
+    void theNodeAtTheOtherEndOfACutClosesTheClientsOfClassicQueuesBehindIt() throws Exception {
         channel(nodes.get(1)).queueDeclare("q", true, false, false, Map.of());
         Channel consumer = channel(nodes.get(0));
         CompletableFuture<String> cancel = new CompletableFuture<>();

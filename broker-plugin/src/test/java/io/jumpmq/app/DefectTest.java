@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A defect is answered where nothing was touched, and ends the broker where something was: nobody waits for ever. */
+/**
+ * An internal error that has changed nothing fails only its request. One that leaves state half changed stops the
+ * broker. No client waits for ever.
+ */
 class DefectTest {
     private final List<Throwable> defects = new CopyOnWriteArrayList<>();
 
@@ -85,7 +88,7 @@ class DefectTest {
     }
 
     @Test
-    void oneThatTouchedNothingIsAnsweredToWhomItHit() throws Exception {
+    void anInternalErrorThatChangedNothingFailsOnlyItsRequest() throws Exception {
         try (JumpMq broker = start()) {
             Connection hit = connect(broker);
             Connection other = connect(broker);
@@ -101,7 +104,7 @@ class DefectTest {
     }
 
     @Test
-    void oneThatLeavesTheCatalogHalfChangedEndsTheBrokerInOrder() throws Exception {
+    void anInternalErrorThatLeavesTheCatalogHalfChangedStopsTheBrokerCleanly() throws Exception {
         try (JumpMq broker = start()) {
             Connection hit = connect(broker);
             Connection other = connect(broker);
@@ -124,20 +127,20 @@ class DefectTest {
         try (JumpMq broker = start()) {
             Channel channel = connect(broker).createChannel();
             assertThat(channel.basicGet("q", true).getBody()).asString(UTF_8).isEqualTo("kept");
-            // Bound as before: deleting the queue finds nothing that was half made.
+            // The failed binding was not recorded, so deleting the queue meets no half-made state.
             channel.queueDelete("q");
             assertThat(defects).hasSize(1);
         }
     }
 
     @Test
-    void anOperatorDoesNotWaitForeverEither() throws Exception {
+    void anHttpRequestEndsWhenItsInternalErrorStopsTheBroker() throws Exception {
         try (JumpMq broker = start()) {
             channel(connect(broker));
             try {
                 assertThat(httpBind(broker, DefectiveExchange.INAPPLICABLE)).isEqualTo(500);
             } catch (IOException e) {
-                // The server may be gone before its answer is.
+                // The server may stop before it has sent the response.
             }
             await().until(() -> !defects.isEmpty());
         }

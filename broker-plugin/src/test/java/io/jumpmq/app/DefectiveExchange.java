@@ -8,14 +8,14 @@ import io.jumpmq.plugin.PublishedMessage;
 import io.jumpmq.plugin.Router;
 import java.util.function.Consumer;
 
-/** A kind of exchange that breaks its promises when it is asked to. */
+/** An exchange type that throws on special binding keys, to provoke internal errors. */
 public final class DefectiveExchange implements ExchangeType {
     static final String NAME = "x-defective";
 
-    /** A key that it cannot even look at. */
+    /** A binding key whose validation throws. */
     static final String UNDECIDABLE = "undecidable";
 
-    /** A key that it takes, and then cannot bind. */
+    /** A binding key that passes validation, but whose binding then throws. */
     static final String INAPPLICABLE = "inapplicable";
 
     @Override

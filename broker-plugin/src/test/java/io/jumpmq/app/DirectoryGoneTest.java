@@ -29,13 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A data directory that goes, or changes, under a running broker; and one that cannot be used to begin with. */
+/** A data directory that disappears or changes while the broker runs, or that is unusable from the start. */
 @Tag("slow")
 class DirectoryGoneTest {
     private static final StoreSettings SETTINGS =
             new StoreSettings(4 << 20, Duration.ZERO, 0, 1 << 20, StoreSettings.OnDamage.QUARANTINE);
 
-    /** What is done to a directory, and what the failure names. */
+    /** A change to the directory, with the text that the error must contain. */
     enum Deed {
         RENAMED("data") {
             @Override
@@ -43,7 +43,7 @@ class DirectoryGoneTest {
                 Files.move(data, data.resolveSibling("elsewhere"));
             }
         },
-        /** As by a mount over it. */
+        /** Like a mount over the directory. */
         REPLACED("data") {
             @Override
             void doTo(Path data) throws IOException {
@@ -159,7 +159,7 @@ class DirectoryGoneTest {
 
     @ParameterizedTest
     @EnumSource
-    void isNoticedThoughNobodyPublishes(Deed deed) throws Exception {
+    void theChangeIsDetectedEvenWithoutPublishers(Deed deed) throws Exception {
         try (JumpMq broker = start(folder.resolve("data"))) {
             assertThat(broker.port()).isPositive();
             deed.doTo(folder.resolve("data"));
@@ -167,7 +167,7 @@ class DirectoryGoneTest {
         }
     }
 
-    /** All that a message goes through: what is missing elsewhere is noticed in a second. */
+    /** These changes affect the files that a message passes through. Other changes are detected within a second. */
     @ParameterizedTest
     @EnumSource(names = {"RENAMED", "REPLACED", "LOCK_DELETED", "LOCK_REPLACED", "SEGMENTS_DELETED"})
     void nothingIsConfirmedAfterwards(Deed deed) throws Exception {
@@ -182,12 +182,12 @@ class DirectoryGoneTest {
             publish(channel);
             assertThatThrownBy(() -> channel.waitForConfirms(1_000)).isInstanceOf(TimeoutException.class);
             requireTold("");
-            connection.abort(1_000); // It is blocked, so that its farewell is not heard.
+            connection.abort(1_000); // The connection is blocked, so the broker would not read a clean close.
         }
     }
 
     @Test
-    void aDirectoryThatIsUsedIsRefusedEachTime() {
+    void aDirectoryInUseByAnotherBrokerIsRefusedEachTime() {
         Path data = folder.resolve("data");
         try (JumpMq broker = start(data)) {
             assertThat(broker.port()).isPositive();
@@ -202,7 +202,7 @@ class DirectoryGoneTest {
     }
 
     @Test
-    void aFileWhereTheDirectoryShouldBeIsSaidPlainly() throws IOException {
+    void aFileInPlaceOfTheDirectoryGetsAClearError() throws IOException {
         Path data = Files.createFile(folder.resolve("data"));
         assertThatThrownBy(() -> start(data))
                 .isInstanceOf(UncheckedIOException.class)
@@ -211,7 +211,7 @@ class DirectoryGoneTest {
     }
 
     @Test
-    void aDirectoryOfSomebodyElseIsSaidPlainly() throws IOException {
+    void anUnwritableDirectoryGetsAClearError() throws IOException {
         Path data = Files.createDirectory(folder.resolve("data"));
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("r-xr-xr-x"));
         assumeFalse(Files.isWritable(data), "this user may write anywhere");

@@ -120,7 +120,7 @@ class DynamicClusterTest {
     }
 
     @Test
-    void nodesWaitForTheirNameAndFindEachOtherAgainAtNewAddresses() throws Exception {
+    void nodesWaitForTheirDnsNameAndFindEachOtherAgainAtNewAddresses() throws Exception {
         List<Future<JumpMq>> nodes = startThree(11, "dns");
         awaitLog("waiting for cluster_formation.dns.hostname = mq.test to resolve to addresses");
         hosts.set(NAME, 11, 12, 13);

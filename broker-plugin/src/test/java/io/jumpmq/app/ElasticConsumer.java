@@ -57,12 +57,12 @@ final class ElasticConsumer {
         };
     }
 
-    /** Closes a client in this process in an orderly way. Kills any other. */
+    /** Closes a client in this process cleanly, and kills a client in another process. */
     void stop() throws Exception {
         client.close();
     }
 
-    /** Ends the connection without a word to the broker. */
+    /** Drops the connection without a close handshake. */
     void kill() throws Exception {
         for (Socket socket : sockets) {
             socket.close();

@@ -18,7 +18,7 @@ class ElasticMembersTest {
     private static final String MEMBERS = "queues/%2f/orders/members";
 
     @Test
-    void questionsAndWeightsReachTheLeader(@TempDir Path folder) throws Exception {
+    void queriesAndWeightChangesReachTheLeader(@TempDir Path folder) throws Exception {
         Path secret = folder.resolve("secret");
         List<JumpMq> nodes = EmbeddedCluster.start(3, folder, Map.of("cluster.secret_file", secret.toString()));
         try (JumpMq router = EmbeddedRouter.builder("r1", EmbeddedCluster.address(nodes.get(0)), secret)

@@ -28,7 +28,7 @@ class ElasticRouterTest extends RouterScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"quorum", "classic"})
-    void membersKeepTheirKeysAndHoldsWhenTheQueueChangesItsNode(String type) throws Exception {
+    void membersKeepTheirKeysAndUnsettledBucketsWhenTheQueueChangesItsNode(String type) throws Exception {
         Map<String, Object> arguments =
                 Map.of("x-queue-type", type, "x-elastic", true, "x-hash-header", "key", "x-elastic-buckets", 65_536);
         channel(node).queueDeclare(type, true, false, false, arguments);
@@ -45,7 +45,7 @@ class ElasticRouterTest extends RouterScenario {
                 ? new Command.TransferLead("/", type, next.incarnation().node())
                 : new Command.MoveQueue("/", type, next.incarnation().node());
         await().ignoreExceptions().until(() -> {
-            next.commands().administer(List.of(change)).join(); // It is refused until the replica is in sync.
+            next.commands().administer(List.of(change)).join(); // The command is refused until the replica is in sync.
             return true;
         });
         await().until(() -> next.queues().runs(next.catalog().vhost("/").queue(type)));

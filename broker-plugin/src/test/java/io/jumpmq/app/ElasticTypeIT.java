@@ -39,7 +39,7 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 class ElasticTypeIT {
     private static final long SEED = Long.getLong("seed", 1);
 
-    /** Of these, the pika script lets key 0 fail. */
+    /** The number of keys. The pika script lets key 0 fail. */
     private static final int KEYS = 100;
 
     private static final int FAILING_KEY = 0;
@@ -47,7 +47,7 @@ class ElasticTypeIT {
     private static final int BATCH = 10;
     private static final long BATCH_MILLIS = 100;
 
-    /** The slow consumer manages five messages a second, and its share is over twenty. */
+    /** The slow consumer processes five messages a second, while its share is over twenty a second. */
     private static final long SLOW_MILLIS = 200;
 
     @TempDir
@@ -123,7 +123,10 @@ class ElasticTypeIT {
         return nodes.get(1).get("queues/%2F/orders");
     }
 
-    /** Waits for so many more confirms, and then until the healthy keys have less than a second's messages waiting. */
+    /**
+     * Waits for this many more confirms, and then until the healthy keys have less than a second's worth of messages
+     * waiting.
+     */
     private void awaitHealthyKeysKeepUp(int messages) {
         int target = confirmed.get() + messages;
         NodeProcess.await(messages + " more confirms", () -> {

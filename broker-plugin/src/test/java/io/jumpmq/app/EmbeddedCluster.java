@@ -26,9 +26,9 @@ public final class EmbeddedCluster {
     private EmbeddedCluster() {}
 
     /**
-     * Starts n1, n2, …, each of which has its directory in {@code folder}, and waits until all reach each other and have votes.
+     * Starts n1, n2, …, each with its directory in {@code folder}, and waits until all reach each other and have votes.
      *
-     * @param settings by which they know each other, and what else they are to have in common
+     * @param settings the settings that all nodes share, including their secret or certificates
      */
     public static List<JumpMq> start(int count, Path folder, Map<String, String> settings) throws IOException {
         List<JumpMq> nodes = new ArrayList<>();
@@ -49,7 +49,7 @@ public final class EmbeddedCluster {
         }
     }
 
-    /** Starts one of them, or starts it again. */
+    /** Starts or restarts one node. */
     static JumpMq startNode(int number, Path folder, Map<String, String> settings, @Nullable String contact)
             throws IOException {
         Settings.Builder all = new Settings.Builder().set("test", "cluster.port", "127.0.0.1:0");
@@ -79,7 +79,7 @@ public final class EmbeddedCluster {
         return MAPPER.readTree(api.getInputStream());
     }
 
-    /** Where the others find a node. */
+    /** The cluster address at which other nodes reach a node. */
     static String address(JumpMq node) throws IOException {
         JsonNode status = status(node);
         for (JsonNode member : status.path("nodes")) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every command, and every verb of ctl, exits with the codes that its help tells. */
+/** Every command, and every verb of ctl, exits with the codes that its help lists. */
 @Tag("slow")
 class ExitCodesTest {
     private static final String NOWHERE = "http://127.0.0.1:1";
@@ -55,7 +55,7 @@ class ExitCodesTest {
         return line.split(" ", -1);
     }
 
-    /** The commands below one, as its help lists them. */
+    /** The subcommands of a command, as its help lists them. */
     private static Stream<String> below(String command) {
         String help = run(words((command + " --help").strip())).out();
         return Pattern.compile("^  ([a-z][\\w-]*)", Pattern.MULTILINE)
@@ -66,7 +66,7 @@ class ExitCodesTest {
 
     @TestFactory
     Stream<DynamicTest> wrongUsage() {
-        // The other two take what does not fit for a call for help.
+        // The commands help and completion treat invalid arguments as a request for help.
         List<String> commands = new ArrayList<>(below("")
                 .filter(command -> !command.equals("help") && !command.equals("completion"))
                 .toList());
@@ -141,10 +141,10 @@ class ExitCodesTest {
                 }));
     }
 
-    /** Something for each argument that a verb needs, of the first of several ways to use it. */
+    /** A dummy value for each required argument of a verb. If the verb has several forms, the first is used. */
     private static List<String> arguments(MatchResult verb, Path definitions) {
         if (verb.group(1).equals("update_vhost_metadata")) {
-            return List.of("x", "--description", "x"); // It needs one of its options.
+            return List.of("x", "--description", "x"); // This verb needs one of its options.
         }
         String first = verb.group(2).replaceAll("\\[[^\\]]*\\]", "").replaceAll("> \\|.*", ">");
         return Arrays.stream(first.split("<", -1))

@@ -18,7 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker that finds its port taken leaves everything as it was. */
+/** A start that fails leaves the data directory as it was. */
 class FailedStartTest {
     private final List<Throwable> storeFailures = new CopyOnWriteArrayList<>();
 
@@ -63,7 +63,7 @@ class FailedStartTest {
     }
 
     @Test
-    void aPortThatIsTaken() throws Exception {
+    void aTakenAmqpPortFailsTheStartAndKeepsTheMessages() throws Exception {
         keepAMessage();
         try (JumpMq other = JumpMq.builder().host("127.0.0.1").port(0).start()) {
             for (int i = 0; i < 3; i++) {
@@ -75,9 +75,9 @@ class FailedStartTest {
         assertThatItIsThereAsNeverDelivered();
     }
 
-    /** Else a node would have joined its cluster, and served clients, before it finds out. */
+    /** Without this early check, a node would join its cluster and serve clients before it fails. */
     @Test
-    void thePortOfItsManagementIsTaken() throws Exception {
+    void aTakenManagementPortFailsTheStartBeforeAnythingIsWritten() throws Exception {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             JumpMq.Builder builder = JumpMq.builder()
                     .host("127.0.0.1")
@@ -91,7 +91,7 @@ class FailedStartTest {
     }
 
     @Test
-    void definitionsThatMakeNoSense() throws Exception {
+    void invalidDefinitionsFailTheStartAndKeepTheMessages() throws Exception {
         keepAMessage();
         assertThatThrownBy(() -> start(0, "no definitions".getBytes(UTF_8))).isInstanceOf(RuntimeException.class);
         assertThatItIsThereAsNeverDelivered();

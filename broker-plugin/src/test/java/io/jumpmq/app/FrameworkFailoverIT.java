@@ -36,7 +36,7 @@ class FrameworkFailoverIT {
     }
 
     @Test
-    void bothWorkAgainThroughAnotherNode() throws Exception {
+    void bothFrameworksRecoverThroughAnotherNode() throws Exception {
         assumeTrue(Installed.has(
                 "python3-celery and python3-oslo.messaging",
                 Installed.python(),

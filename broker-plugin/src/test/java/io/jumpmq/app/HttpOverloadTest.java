@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker with a small heap while many clients of HTTP keep it busy in every way that costs them little. Others are served all the
- * time: no failure, and hardly ever a wait. Whoever is too slow is cut off.
+ * Many HTTP clients tie up a broker with a small heap, in every way that costs them little. Other clients must be
+ * served throughout, without failures and with hardly any delay. Clients that are too slow are disconnected.
  */
 @Tag("long")
 class HttpOverloadTest {
@@ -52,7 +52,7 @@ class HttpOverloadTest {
     @TempDir
     private Path folder = Path.of("");
 
-    /** One socket that sends something, then a little at a time, and reads as little. */
+    /** A socket that sends the start of a request, and then writes and reads one byte at a time. */
     private static final class Trickler implements AutoCloseable {
         private final Socket socket = new Socket();
         private final byte drop;
@@ -66,7 +66,7 @@ class HttpOverloadTest {
             socket.getOutputStream().write(beginning.getBytes(ISO_8859_1));
         }
 
-        /** Sends a byte and reads one; notes when there is nobody any more. */
+        /** Sends a byte and reads one, and records when the server has closed the connection. */
         void trickle() {
             try {
                 if (!ended) {
@@ -86,7 +86,7 @@ class HttpOverloadTest {
         }
     }
 
-    /** Somebody who does one thing again and again, and notes how long it took. */
+    /** A well-behaved client that repeats one operation, and records its latencies. */
     private static final class Baseline {
         private interface Step {
             void run() throws Exception;
@@ -104,7 +104,7 @@ class HttpOverloadTest {
                             long start = System.nanoTime();
                             try {
                                 step.run();
-                                TimeUnit.MILLISECONDS.sleep(5); // Not to be an overload itself.
+                                TimeUnit.MILLISECONDS.sleep(5); // Keeps this client from adding to the overload.
                             } catch (Exception | AssertionError e) {
                                 failures.add(String.valueOf(e));
                             }
@@ -119,7 +119,7 @@ class HttpOverloadTest {
             return millis.size();
         }
 
-        /** Enough of it: says how it went, and fails unless it went well. */
+        /** Stops the client, prints its latencies, and fails if it had errors or was too slow. */
         void stop() throws InterruptedException {
             enough = true;
             thread.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
@@ -237,7 +237,7 @@ class HttpOverloadTest {
         }
     }
 
-    /** By what they do. */
+    /** Opens the slow clients, and returns them by kind. */
     private static Map<String, List<Trickler>> attack(int http, int https, int prometheus, List<Trickler> all)
             throws IOException {
         Map<String, List<Trickler>> slow = new TreeMap<>();
@@ -268,7 +268,7 @@ class HttpOverloadTest {
         for (int i = 0; i < FLOOD; i++) {
             silent.add(new Trickler(http, "G", 'E'));
             if (i % 100 == 0) {
-                TimeUnit.MILLISECONDS.sleep(50); // Others come in between.
+                TimeUnit.MILLISECONDS.sleep(50); // Lets other clients in between.
             }
         }
         all.addAll(silent);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The HTTP API and Prometheus' page through TLS, and what is told about their certificates. */
+/** The HTTP API and the Prometheus endpoint over TLS, and the health check for their certificates. */
 @Tag("slow")
 class HttpsTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -47,7 +47,7 @@ class HttpsTest {
         expiring = TestCertificate.of(directory, "expiring", 10);
     }
 
-    /** Without AMQP. */
+    /** A broker without an AMQP listener. */
     private static JumpMq.Builder builder() {
         return JumpMq.builder().port(-1);
     }
@@ -153,7 +153,7 @@ class HttpsTest {
         }
     }
 
-    /** Until the end, which may be a reset. */
+    /** Reads until the connection ends, which may be by a reset. */
     private static String answer(Socket socket) throws IOException {
         try {
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
@@ -163,7 +163,7 @@ class HttpsTest {
     }
 
     @Test
-    void aClientWithoutTrustTurnsAway() throws Exception {
+    void aClientThatDoesNotTrustTheCertificateFailsTheHandshake() throws Exception {
         try (JumpMq broker = builder().management(ANY_PORT, lasting.tls()).start()) {
             assertThatThrownBy(() -> get(trusting(expiring), api(broker) + "whoami"))
                     .isInstanceOf(SSLHandshakeException.class);
@@ -175,8 +175,8 @@ class HttpsTest {
         Tls tls = Tls.load(lasting.certificate(), lasting.key(), lasting.certificate(), true, true);
         try (JumpMq broker = builder().management(ANY_PORT, tls).start()) {
             SSLParameters parameters = new SSLParameters();
-            parameters.setProtocols(
-                    new String[] {"TLSv1.2"}); // With 1.3 clients learn it too late for a clear message.
+            parameters.setProtocols(new String[] {"TLSv1.2"
+            }); // With TLS 1.3, a client learns of the refusal too late for a clear error.
             HttpClient client = HttpClient.newBuilder()
                     .sslContext(lasting.trust())
                     .sslParameters(parameters)
@@ -190,7 +190,7 @@ class HttpsTest {
     }
 
     @Test
-    void theListenersWhoseCertificatesExpireSoonAreTold() throws Exception {
+    void listenersWhoseCertificatesExpireSoonAreReported() throws Exception {
         Tls both = Tls.load(lasting.certificate(), lasting.key(), expiring.certificate(), false, false);
         try (JumpMq broker = builder()
                 .listen(ANY_PORT, both)
@@ -244,7 +244,7 @@ class HttpsTest {
     }
 
     @Test
-    void aPeriodThatIsNoneIsRefused() throws Exception {
+    void anInvalidExpirationPeriodIsRefused() throws Exception {
         try (JumpMq broker = builder().management(ANY_PORT, lasting.tls()).start()) {
             HttpClient client = trusting(lasting);
             String check = api(broker) + "health/checks/certificate-expiration/";
@@ -261,7 +261,7 @@ class HttpsTest {
     }
 
     @Test
-    void aCertificateOfTomorrowIsToldWhateverThePeriod() throws Exception {
+    void aCertificateThatIsNotYetValidIsReportedForAnyPeriod() throws Exception {
         TestCertificate tomorrow =
                 TestCertificate.of(directory, "tomorrow", Instant.now().plus(Duration.ofDays(1)), 900);
         try (JumpMq broker =

@@ -7,18 +7,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Which of other people's clients this machine has. With {@code -Dclients.required=true} one that is missing is a failure. */
+/**
+ * Checks which third-party clients are installed. With {@code -Dclients.required=true}, a missing one fails the test.
+ */
 public final class Installed {
     private static final long PATIENCE_SECONDS = 90;
 
     private Installed() {}
 
-    /** The one that has the system's packages. */
+    /** The Python interpreter that has the system's packages. */
     public static String python() {
         return Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
     }
 
-    /** Whether a command ends well that tries it. */
+    /** Whether a client is installed, judged by the exit code of a probe command. */
     public static boolean has(String what, String... probe) throws InterruptedException {
         boolean there;
         try {
@@ -33,7 +35,7 @@ public final class Installed {
         return has(what, there);
     }
 
-    /** For what was tried in another way. */
+    /** Returns the result of the caller's own check, or fails if a required client is missing. */
     public static boolean has(String what, boolean there) {
         if (!there && Boolean.getBoolean("clients.required")) {
             fail("install " + what);

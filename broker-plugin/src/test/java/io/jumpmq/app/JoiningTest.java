@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Joining costs a node nothing that it was not told to give up. */
+/** A node that joins a cluster loses no data unless the operator has agreed to discard it. */
 @Tag("slow")
 class JoiningTest {
     private static final String LISTED = "cluster_formation.classic_config.nodes.";
@@ -48,7 +48,7 @@ class JoiningTest {
         ended.complete(true);
     }
 
-    /** Without settings, it is a node on its own. */
+    /** Starts a node. With no settings, it is not in a cluster. */
     private JumpMq start(String name, Map<String, String> settings) throws IOException {
         return start(name, settings, "known to all of these nodes");
     }
@@ -91,7 +91,10 @@ class JoiningTest {
         return ask(node, "POST", "cluster/join", "{\"contact\":\"" + contact + "\",\"discard\":" + discard + "}");
     }
 
-    /** A store that is closed under these fails, and a refused start would end like one with a broken disk. */
+    /**
+     * The store's threads. If a refused start closed the store while they run, it would fail as if the disk were
+     * broken.
+     */
     private static List<Thread> storeThreads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().matches("jumpmq-store-(writ|flush).*"))
@@ -153,7 +156,7 @@ class JoiningTest {
     }
 
     @Test
-    void aMemberStartsWithoutTheNameOfItsCluster() throws IOException {
+    void anExistingMemberStartsAlthoughItsDiscoveryNameDoesNotResolve() throws IOException {
         // No resolver is asked for a malformed address.
         Map<String, String> unknown = Map.of(
                 "cluster_formation.peer_discovery_backend", "dns", "cluster_formation.dns.hostname", "[unknown]");
@@ -190,7 +193,7 @@ class JoiningTest {
         }
     }
 
-    /** Its name is taken until the others have forgotten who it was. */
+    /** The wiped node's name stays taken until the others have forgotten its old identity. */
     private JumpMq wipeAndReplaceFounder(JumpMq b, JumpMq c) throws Exception {
         DiskStore.delete(folder.resolve("a"));
         Map<String, String> listed = Map.of(

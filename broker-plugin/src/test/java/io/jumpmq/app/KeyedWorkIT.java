@@ -141,7 +141,7 @@ class KeyedWorkIT {
         int[] before = IntStream.range(0, KEYS).map(log.check()::processedOf).toArray();
         NodeProcess.await("half of the run", () -> System.nanoTime() - start >= HALF_NANOS);
         NodeProcess.await("all healthy keys advance", () -> {
-            publisher.getNow(null); // Throws if it has failed.
+            publisher.getNow(null); // Throws if the publisher has failed.
             log.check();
             return IntStream.range(FAILING_KEYS, KEYS).allMatch(key -> log.processedOf(key) > before[key]);
         });

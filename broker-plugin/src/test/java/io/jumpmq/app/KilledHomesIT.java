@@ -16,9 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Homes of queues are killed, stand still or are far away, while clients on every node publish and consume: RabbitMQ's for Java, and pika.
+ * The nodes that lead queues are killed, suspended or reached over slow links, while RabbitMQ's Java client and pika
+ * publish and consume on every node.
  *
- * <p>{@code -Dhomes.kills=…} and {@code -Dhomes.seed=…} for more kills, and for others.
+ * <p>{@code -Dhomes.kills=…} sets the number of kills, and {@code -Dhomes.seed=…} chooses other ones.
  */
 @Tag("sweep")
 class KilledHomesIT {
@@ -27,7 +28,7 @@ class KilledHomesIT {
     private static final int MAX_MILLIS_BETWEEN = 200;
     private static final int QUEUES = 6;
 
-    /** Longer than a link takes to call a silent node lost. */
+    /** Longer than a link takes to declare a silent node lost. */
     private static final int STANDSTILL_SECONDS = 8;
 
     @TempDir
@@ -37,7 +38,7 @@ class KilledHomesIT {
     private ThreeNodes cluster;
     private ClusterLoad load;
 
-    /** Null: it is not installed. */
+    /** Null if pika is not installed. */
     private @Nullable PikaLoad pika;
 
     @BeforeEach
@@ -101,13 +102,13 @@ class KilledHomesIT {
     }
 
     @Test
-    void nothingConfirmedIsLostWithAHomeThatIsKilled() throws Exception {
+    void noConfirmedMessageIsLostWhenAQueuesNodeIsKilled() throws Exception {
         kill(KILLS);
         check();
     }
 
     @Test
-    void nothingConfirmedIsLostWithAHomeThatStandsStill() throws Exception {
+    void noConfirmedMessageIsLostWhenAQueuesNodeIsSuspended() throws Exception {
         for (NodeProcess home : cluster.all()) {
             awaitProgress();
             home.signal("STOP");
@@ -118,7 +119,7 @@ class KilledHomesIT {
         check();
     }
 
-    /** 50 ms each way, and one in a hundred packets is sent again. */
+    /** The links have a delay of 50 ms each way, and retransmit one packet in a hundred. */
     @Test
     @Tag("long")
     void nothingConfirmedIsLostOverSlowLinks() throws Exception {

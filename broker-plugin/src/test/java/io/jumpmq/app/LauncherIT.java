@@ -61,7 +61,7 @@ class LauncherIT {
     }
 
     @Test
-    void theServerServesAndStopsWhenItIsTold() throws Exception {
+    void theServerServesClientsAndStopsOnSigterm() throws Exception {
         Process server = new ProcessBuilder(
                         LAUNCHER.toString(),
                         "server",
@@ -106,7 +106,7 @@ class LauncherIT {
     }
 
     @Test
-    void aBuildWithoutAPlaceForItIsOneClearLine() throws Exception {
+    void anUnusableBuildDirectoryGivesOneClearErrorLine() throws Exception {
         Path launcher = Files.copy(LAUNCHER, folder.resolve("jumpmq"));
         Files.createDirectories(folder.resolve("broker-plugin/src"));
         Path target = Files.createFile(folder.resolve("broker-plugin/target"));
@@ -118,7 +118,7 @@ class LauncherIT {
     }
 
     @Test
-    void aPortThatIsTakenIsOneClearLine() throws Exception {
+    void aTakenPortGivesOneClearErrorLine() throws Exception {
         try (JumpMq other = JumpMq.builder().host("127.0.0.1").port(0).start()) {
             Result result = run(LAUNCHER, "", "server", "--host", "127.0.0.1", "--port", String.valueOf(other.port()));
             assertThat(result.code()).isEqualTo(2);

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Who publishes to a ring through one node, and knows what the broker has promised to keep. */
+/** Publishes to a ring through one node, and records which messages the broker has confirmed. */
 final class Ledger {
     private static final long PAUSE_NANOS = 5_000_000;
 
@@ -31,7 +31,7 @@ final class Ledger {
     private final Set<String> refused = ConcurrentHashMap.newKeySet();
     private volatile boolean stopped;
 
-    /** Begins to publish. */
+    /** Starts publishing. */
     Ledger(NodeProcess node, String exchange) throws Exception {
         name = node.name;
         connection = node.connect();
@@ -64,7 +64,7 @@ final class Ledger {
         }
     }
 
-    /** Publishes no more, and waits for the last answers. */
+    /** Stops publishing, and waits for the last confirms. */
     void stop() throws Exception {
         stopped = true;
         thread.join();
@@ -72,7 +72,10 @@ final class Ledger {
         connection.close();
     }
 
-    /** Takes all messages out of queues: what was promised is among them, and nothing that nobody has published. */
+    /**
+     * Consumes all messages of the queues. They must include every confirmed message, and none that was never
+     * published.
+     */
     static void check(Collection<Ledger> ledgers, NodeProcess node, List<String> queues) throws Exception {
         Set<String> promised = new HashSet<>();
         Set<String> refused = new HashSet<>();

@@ -8,17 +8,18 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Whether a history has an order that fits real time and explains every answer: the search of Wing and Gong ("Testing and verifying
- * concurrent objects", 1993), with Lowe's cache of what was tried. Decision 6 tells why no library does this.
+ * Checks whether a history has an order that fits real time and explains every response. It uses the search of Wing and
+ * Gong ("Testing and verifying concurrent objects", 1993), with Lowe's cache of tried states. Decision 6 explains why
+ * no library is used.
  */
 final class Linearizability<S> {
-    /** When an operation was answered whose outcome nobody knows: it takes effect at any later time, or not at all. */
+    /** The response time of an operation with an unknown outcome, which may take effect at any later time, or never. */
     static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * What a client did.
+     * One operation of a client.
      *
-     * @param effect the state after it; empty: it could not have got its answer in that state
+     * @param effect gives the state after the operation, or empty if its response is impossible in the given state
      */
     record Operation<S>(String text, long asked, long answered, Function<S, Optional<S>> effect) {
         @Override

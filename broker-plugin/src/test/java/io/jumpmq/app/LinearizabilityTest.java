@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The checker tells good histories of a register from bad ones. */
+/** The checker distinguishes linearizable histories of a register from others. */
 class LinearizabilityTest {
     private static Operation<Integer> write(int value, long asked, long answered) {
         return new Operation<>("write", asked, answered, state -> Optional.of(value));
@@ -29,12 +29,12 @@ class LinearizabilityTest {
     }
 
     @Test
-    void whatWasAnsweredIsNotLost() {
+    void aConfirmedWriteMayNotBeLost() {
         assertThat(holds(List.of(write(1, 1, 2), read(0, 3)))).isFalse();
     }
 
     @Test
-    void whatWasNotAnsweredHappensLaterOrNeverButNotTwice() {
+    void anUnansweredWriteMayTakeEffectLaterOrNeverButNotTwice() {
         Operation<Integer> unknown = write(1, 1, NEVER);
         assertThat(holds(List.of(unknown, read(0, 2)))).isTrue();
         assertThat(holds(List.of(unknown, write(2, 3, 4), read(1, 5)))).isTrue();

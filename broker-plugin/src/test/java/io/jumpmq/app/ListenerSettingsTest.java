@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which listeners settings ask for. What is expected without {@code --host} is what RabbitMQ 3.10.8 does. */
+/** The listeners that settings produce. Without {@code --host}, the expected results are those of RabbitMQ 3.10.8. */
 class ListenerSettingsTest {
     @TempDir
     private static Path directory;
@@ -46,7 +46,7 @@ class ListenerSettingsTest {
     }
 
     @Test
-    void httpWithTlsTakesThePlaceOfHttpWithout() throws Exception {
+    void anHttpsListenerReplacesThePlainOne() throws Exception {
         assertThat(wanted(
                         null,
                         "listeners.tcp.default = none",
@@ -62,7 +62,7 @@ class ListenerSettingsTest {
     }
 
     @Test
-    void bothAreThereWhenThatWithoutTlsIsSetToo() throws Exception {
+    void anExplicitPlainListenerStaysBesideTheHttpsOne() throws Exception {
         assertThat(wanted(null, "management.tcp.port = 3", "management.CERTIFICATE", "management.KEY"))
                 .contains("http 0.0.0.0:3", "https 0.0.0.0:15671");
         assertThat(wanted(null, "prometheus.tcp.ip = 127.0.0.1", "prometheus.CERTIFICATE", "prometheus.KEY"))
@@ -74,7 +74,7 @@ class ListenerSettingsTest {
     }
 
     @Test
-    void anAddressForAllListenersLeavesTheirPorts() throws Exception {
+    void theHostOptionChangesAllAddressesButNoPorts() throws Exception {
         assertThat(wanted(
                         "127.0.0.1",
                         "listeners.tcp.1 = 10.0.0.1:5673",
@@ -92,7 +92,7 @@ class ListenerSettingsTest {
     }
 
     @Test
-    void noneIsNone() throws Exception {
+    void thePortNoneDisablesAListener() throws Exception {
         assertThat(wanted(
                         null,
                         "management.tcp.port = none",
@@ -103,7 +103,7 @@ class ListenerSettingsTest {
     }
 
     @Test
-    void aNamedAddressTakesThePlaceOfTheOneByDefault() throws Exception {
+    void aNamedListenerReplacesTheDefaultOne() throws Exception {
         String[] nothingElse = {"management.tcp.port = none", "prometheus.tcp.port = none"};
         assertThat(wanted(null, nothingElse[0], nothingElse[1], "listeners.tcp.local = 127.0.0.1:5672"))
                 .containsExactly("amqp 127.0.0.1:5672");
@@ -125,7 +125,7 @@ class ListenerSettingsTest {
     }
 
     @Test
-    void whatIsMissingOrWrongIsToldWithItsKey() {
+    void aMissingOrInvalidSettingIsReportedWithItsKey() {
         refused(
                 "management.ssl.port needs management.ssl.certfile and management.ssl.keyfile",
                 "management.ssl.port = 1");

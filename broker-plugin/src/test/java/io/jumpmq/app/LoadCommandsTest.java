@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The commands that load a broker, on one in this process. */
+/** The commands that generate load, {@code perf} and {@code demo}, against a broker in this process. */
 class LoadCommandsTest {
     private static JumpMq broker = start();
 
@@ -125,7 +125,7 @@ class LoadCommandsTest {
     }
 
     @Test
-    void perfTellsWhatIsWrongInOneLine() {
+    void perfReportsAnErrorInOneLine() {
         assertThat(run("perf", "--uri", "http://localhost").err())
                 .isEqualTo(
                         "jumpmq: --uri must be an AMQP URI without TLS, such as amqp://guest:guest@localhost:5672\n");
@@ -138,7 +138,7 @@ class LoadCommandsTest {
     }
 
     @Test
-    void theDemoSeesWhatWasPredicted() throws Exception {
+    void theDemosMeasurementsMatchItsPredictions() throws Exception {
         Result result = run("demo", "ring", "--uri", broker.uri(), "--messages", "20000", "--format", "json");
         assertThat(result.code()).as(result.out() + result.err()).isZero();
         JsonNode json = new ObjectMapper().readTree(result.out());
@@ -154,7 +154,7 @@ class LoadCommandsTest {
     }
 
     @Test
-    void theElasticDemoSeesOrderWhereAPlainQueueHasNone() throws Exception {
+    void theElasticDemoKeepsOrderWhereAPlainQueueDoesNot() throws Exception {
         Result result = run("demo", "elastic", "--uri", broker.uri(), "--keys", "500", "--format", "json");
         assertThat(result.code()).as(result.out() + result.err()).isZero();
         JsonNode steps = new ObjectMapper().readTree(result.out()).get("steps");
@@ -218,7 +218,7 @@ class LoadCommandsTest {
     }
 
     @Test
-    void theDemoDrawsBarsForPeople() {
+    void theDemosTextOutputHasBarCharts() {
         Result result = run("demo", "ring", "--uri", broker.uri(), "--messages", "3000");
         assertThat(result.out())
                 .contains("queue-5 joins with weight 2", "keys that move: predicted 25.00 %", "█")

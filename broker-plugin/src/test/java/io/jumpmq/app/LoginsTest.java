@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** RabbitMQ's clients of both protocols, who log in without a password. */
+/** RabbitMQ's clients for both protocols log in without a password. */
 class LoginsTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
@@ -54,7 +54,7 @@ class LoginsTest {
         return new Mechanisms(List.of(Mechanism.PLAIN, Mechanism.EXTERNAL), name, null);
     }
 
-    /** One that trusts the client's certificate, with a user of this name. */
+    /** Starts a broker that trusts the client's certificate, and has a user with this name. */
     private static JumpMq start(Mechanisms mechanisms, String user) throws IOException {
         return JumpMq.builder()
                 .port(-1)
@@ -94,7 +94,7 @@ class LoginsTest {
     }
 
     @Test
-    void aCertificateIsALogin() throws Exception {
+    void aClientLogsInWithItsCertificate() throws Exception {
         for (CertificateName name : List.of(
                 CertificateName.DEFAULT,
                 new CertificateName(Source.COMMON_NAME, Alternative.DNS, 0),
@@ -107,14 +107,14 @@ class LoginsTest {
             try (JumpMq broker = start(external(name), user)) {
                 SSLContext tls = server.trust(client);
                 old(broker, tls, DefaultSaslConfig.EXTERNAL);
-                old(broker, tls, DefaultSaslConfig.EXTERNAL); // TLS takes up its session then.
+                old(broker, tls, DefaultSaslConfig.EXTERNAL); // The second login resumes the TLS session.
                 current(broker, tls, ConnectionSettings.SASL_MECHANISM_EXTERNAL);
             }
         }
     }
 
     @Test
-    void oneThatNamesNobodyIsNone() throws Exception {
+    void aCertificateThatNamesNoUserIsRefused() throws Exception {
         try (JumpMq broker = start(external(CertificateName.DEFAULT), "CN=somebody else")) {
             refused(broker, server.trust(client));
         }
@@ -125,7 +125,7 @@ class LoginsTest {
     }
 
     @Test
-    void noCertificateIsNoLogin() throws Exception {
+    void anExternalLoginWithoutACertificateIsRefused() throws Exception {
         try (JumpMq broker = start(external(CertificateName.DEFAULT), "CN=client")) {
             refused(broker, server.trust());
         }
@@ -139,7 +139,7 @@ class LoginsTest {
     }
 
     @Test
-    void withoutTlsThereIsNoSuchLogin() throws Exception {
+    void anExternalLoginWithoutTlsIsRefused() throws Exception {
         try (JumpMq broker = JumpMq.builder()
                 .port(0)
                 .mechanisms(external(CertificateName.DEFAULT))
@@ -149,7 +149,7 @@ class LoginsTest {
         }
     }
 
-    /** Java's client has no such mechanism of its own. */
+    /** The SASL mechanism ANONYMOUS, which the Java client lacks. */
     private static @Nullable SaslMechanism anonymous(String[] offered) {
         assertThat(offered).contains("ANONYMOUS");
         return new SaslMechanism() {
@@ -166,7 +166,7 @@ class LoginsTest {
     }
 
     @Test
-    void anybodyMayComeWhereTheSettingsSayWhoThatIs() throws Exception {
+    void anAnonymousLoginActsAsTheConfiguredUser() throws Exception {
         Mechanisms mechanisms = new Mechanisms(
                 List.of(Mechanism.ANONYMOUS), CertificateName.DEFAULT, new Credentials("guest", "guest"));
         try (JumpMq broker = JumpMq.builder().port(0).mechanisms(mechanisms).start()) {

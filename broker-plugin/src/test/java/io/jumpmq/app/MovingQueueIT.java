@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes, and clients on each: queues go from node to node under load, and while their homes are killed. */
+/** Three processes with clients on each. Queues move between nodes under load, and while their nodes are killed. */
 @Tag("slow")
 class MovingQueueIT {
     private static final int QUEUES = 3;
@@ -59,7 +59,7 @@ class MovingQueueIT {
     }
 
     @Test
-    void nobodyNoticesThatAQueueOfARingGoesAround() throws Exception {
+    void clientsDoNotNoticeWhileARingsQueueMovesBetweenNodes() throws Exception {
         try (Connection connection = NODES.get(0).connect()) {
             Channel channel = connection.createChannel();
             channel.exchangeDeclare("ring", "x-consistent-hash", true);
@@ -95,9 +95,9 @@ class MovingQueueIT {
         assertThat(queueOf.values()).as("queues with keys").contains("q0");
     }
 
-    /** First the new home, then the old one, while messages are on their way. */
+    /** Kills first the target node and then the source node, while messages are in transit. */
     @Test
-    void aBacklogComesInOrderThoughBothHomesAreKilled() throws Exception {
+    void aBacklogArrivesInOrderAlthoughSourceAndTargetNodesAreKilled() throws Exception {
         try (Connection connection = NODES.get(0).connect()) {
             Channel channel = connection.createChannel();
             channel.queueDeclare("backlog", true, false, false, Map.of());
@@ -132,13 +132,13 @@ class MovingQueueIT {
         }
     }
 
-    /** Of a message that is large enough for a backlog to take some time. */
+    /** A body that is large enough for the move of a backlog to take some time. */
     private static byte[] body(int number) {
         return Arrays.copyOf(text(number), 1_000);
     }
 
     @Test
-    void whatCannotBeMovedIsRefusedWithTheReason() throws Exception {
+    void anImpossibleMoveIsRefusedWithItsReason() throws Exception {
         try (Connection connection = NODES.get(0).connect()) {
             String mine = connection.createChannel().queueDeclare().getQueue();
             NodeProcess.await("n3 knows it", () -> NODES.get(2).status("GET", "queues/%2F/" + mine, null) == 200);
@@ -155,7 +155,7 @@ class MovingQueueIT {
         return Integer.toString(number).getBytes(UTF_8);
     }
 
-    /** Has a queue moved by a node that it neither leaves nor comes to. */
+    /** Requests a move through a node that is neither its source nor its target. */
     private static CommandLineRun move(String queue, String to, String... options) {
         List<String> arguments = new ArrayList<>(
                 List.of("cluster", "move", queue, to, "--uri", NODES.get(2).uri()));

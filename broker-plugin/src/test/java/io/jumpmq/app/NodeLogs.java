@@ -45,7 +45,7 @@ public final class NodeLogs implements TestExecutionExceptionHandler, LifecycleM
     }
 
     private static Throwable withLogs(Throwable failure) {
-        LOGS.removeIf(Files::notExists); // Those of earlier tests.
+        LOGS.removeIf(Files::notExists); // Forgets the deleted logs of earlier tests.
         for (Path log : LOGS) {
             try {
                 List<String> lines =

@@ -26,7 +26,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A node of a cluster as a process of its own, with a directory and ports that it keeps from start to start. */
+/** A cluster node in its own process. It keeps its directory and ports across restarts. */
 final class NodeProcess {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final HttpClient HTTP =
@@ -34,7 +34,7 @@ final class NodeProcess {
     private static final long PATIENCE_SECONDS = 180;
     private static final long POLL_NANOS = 50_000_000;
 
-    /** A condition that takes longer is one by which this process itself has stood still. */
+    /** The most that one poll counts towards a timeout. A longer poll means that the test's own process was stalled. */
     private static final long MAX_STEP_NANOS = TimeUnit.SECONDS.toNanos(25);
 
     final String name;
@@ -51,7 +51,7 @@ final class NodeProcess {
         this(name, folder, "127.0.0.1");
     }
 
-    /** One at another address of this machine. */
+    /** A node at another address of this machine. */
     NodeProcess(String name, Path folder, String host, String... javaOptions) {
         this.name = name;
         this.folder = folder;
@@ -60,7 +60,7 @@ final class NodeProcess {
                 Stream.concat(Stream.of("-Xmx256m"), Stream.of(javaOptions)).toList();
     }
 
-    /** From the next start on, it runs the release with this launcher; null: this build. */
+    /** Runs the release with this launcher from the next start on; null means this build. */
     NodeProcess use(@Nullable Path release) {
         launcher = release;
         return this;
@@ -76,7 +76,7 @@ final class NodeProcess {
                         role));
     }
 
-    /** Starts it, and does not wait. */
+    /** Starts the node, and does not wait for it. */
     NodeProcess start(String... more) throws IOException {
         return startWith(clusterOptions(more));
     }
@@ -95,12 +95,12 @@ final class NodeProcess {
         return options;
     }
 
-    /** Starts it as a node that has no cluster. */
+    /** Starts the node without a cluster. */
     NodeProcess startAlone() throws IOException {
         return startWith(List.of());
     }
 
-    /** Starts it with nothing about a cluster but what is said here. */
+    /** Starts the node with only these cluster options. */
     NodeProcess startWith(List<String> options) throws IOException {
         List<String> command = command("server");
         command.addAll(List.of("--data-dir", directory().toString(), "--set", "jumpmq.store.segment_size=4MiB"));
@@ -134,15 +134,19 @@ final class NodeProcess {
     }
 
     /**
-     * Starts three that are a cluster, and waits until each has a vote.
+     * Starts a cluster of three nodes, and waits until each has a vote.
      *
-     * @param nodes has each before it starts, for whoever ends them
+     * @param nodes receives each node before it starts, so that the caller can stop it after a failure
      */
     static void startThree(Path folder, List<NodeProcess> nodes) throws IOException {
         startThree(folder, nodes, null);
     }
 
-    /** @param release see {@link #use} */
+    /**
+     * Starts a cluster of three nodes that run a release.
+     *
+     * @param release see {@link #use}
+     */
     static void startThree(Path folder, List<NodeProcess> nodes, @Nullable Path release) throws IOException {
         for (int i = 1; i <= 3; i++) {
             nodes.add(new NodeProcess("n" + i, folder).use(release));
@@ -158,7 +162,7 @@ final class NodeProcess {
         await(count + " have a vote", () -> votes() == count);
     }
 
-    /** How many nodes have a vote, as this one knows. */
+    /** How many nodes have a vote, according to this node. */
     int votes() {
         int votes = 0;
         for (JsonNode member : get("cluster").path("nodes")) {
@@ -174,7 +178,7 @@ final class NodeProcess {
                 () -> get("exchanges/%2F/" + exchange + "/bindings/source").size() >= count);
     }
 
-    /** Waits until clients are let in. */
+    /** Waits until the node accepts clients. */
     NodeProcess awaitReady() {
         await(name + " is ready", () -> {
             assertThat(isAlive()).as(() -> name + " has ended: " + log()).isTrue();
@@ -207,21 +211,21 @@ final class NodeProcess {
         }
     }
 
-    /** As a power failure that spares the disk: {@code kill -9}. */
+    /** Kills the process with {@code kill -9}. Unlike a power failure, that loses no data that was written. */
     void kill() throws InterruptedException {
         if (process != null) {
             process.destroyForcibly().waitFor();
         }
     }
 
-    /** Waits until it has ended by itself; its exit code. */
+    /** Waits until the process has exited by itself, and returns its exit code. */
     int awaitEnd() {
         Process running = process;
         await(name + " has ended", () -> !isAlive());
         return running == null ? -1 : running.exitValue();
     }
 
-    /** Where it keeps its files. */
+    /** The node's data directory. */
     Path directory() {
         return folder.resolve(name);
     }
@@ -230,7 +234,7 @@ final class NodeProcess {
         return Long.toString(Objects.requireNonNull(process).pid());
     }
 
-    /** Has the process stand still, or go on: STOP, CONT. */
+    /** Sends a signal, such as STOP to suspend the process or CONT to resume it. */
     void signal(String signal) throws Exception {
         assertThat(new ProcessBuilder("kill", "-" + signal, pid()).start().waitFor())
                 .isZero();
@@ -258,13 +262,13 @@ final class NodeProcess {
         return factory.newConnection();
     }
 
-    // Its API.
+    // The base URI of the node's HTTP API.
 
     String uri() {
         return "http://" + host + ":" + httpPort;
     }
 
-    /** Null: there was no answer. */
+    /** Sends a request to the API; returns null if there is no response. */
     @Nullable HttpResponse<String> ask(String method, String path, @Nullable String body) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(uri() + "/api/" + path))
                 .timeout(Duration.ofSeconds(20))
@@ -282,13 +286,13 @@ final class NodeProcess {
         }
     }
 
-    /** The status of an answer; 0: there was none. */
+    /** Sends a request, and returns its status, or 0 if there is no response. */
     int status(String method, String path, @Nullable String body) {
         HttpResponse<String> response = ask(method, path, body);
         return response == null ? 0 : response.statusCode();
     }
 
-    /** A document; a missing one: there is none now. */
+    /** Fetches a document; returns a missing node if the request fails. */
     JsonNode get(String path) {
         HttpResponse<String> response = ask("GET", path, null);
         try {

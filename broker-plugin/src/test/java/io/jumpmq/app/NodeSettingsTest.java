@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a served node's settings are and what it has logged can be read, by administrators, without secrets. */
+/** Administrators can read a server's settings and its log, without secrets. */
 @Tag("slow")
 class NodeSettingsTest {
     private static final String SECRET = "s3cr3t-of-anna";
@@ -114,7 +114,7 @@ class NodeSettingsTest {
     }
 
     @Test
-    void ofARunningServer() throws Exception {
+    void onlyAdministratorsReadTheSettingsAndTheLogOfARunningServer() throws Exception {
         assertThat(get("overview").path("node_tags")).hasToString("{\"az\":\"eu-1a\"}");
         String node = "nodes/" + get("nodes").path(0).path("name").asText();
         Map<String, String> values = new HashMap<>();

@@ -116,7 +116,7 @@ class OAuthLoginTest {
                 .exnWrappingRpc(new AMQImpl.Connection.UpdateSecret(LongStringHelper.asLongString(token), "test"));
     }
 
-    /** The status, a space, and the body. */
+    /** Sends a request, and returns the status, a space and the body. */
     private String http(String method, String path, String authorization) throws Exception {
         HttpResponse<String> response = HTTP.send(
                 HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + broker.managementPort() + "/api/" + path))

@@ -51,9 +51,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Directories of earlier servers, each as its process left it. {@code before-identities.zip}, killed: nodes and
- * connections had numbers only, and each change of the catalog a record of its own. A ring of q1, q2 and q3 with weights 1 to
- * 3, 60 messages published to it while an exclusive queue had two buckets as well, ten more in a quorum queue.
+ * Opens the data directories of earlier releases, each as its process left it.
+ *
+ * <p>{@code before-identities.zip} is from a killed server in which nodes and connections had only numbers, and each
+ * catalog change had its own record. It has a ring of q1, q2 and q3 with weights 1 to 3. 60 messages were published to
+ * the ring while an exclusive queue also had two buckets, and ten more are in a quorum queue.
  *
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
  * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, and since 0.2.0 also a {@link
@@ -128,7 +130,7 @@ class OldStoreTest {
                 }
                 for (String gone : List.of("mine", "transient", "gone")) {
                     try (Connection connection = factory.newConnection()) {
-                        Channel channel = connection.createChannel(); // It ends of itself.
+                        Channel channel = connection.createChannel(); // It closes with the connection.
                         assertThatThrownBy(() -> channel.queueDeclarePassive(gone))
                                 .as("'%s', start %d", gone, start)
                                 .isInstanceOf(IOException.class)

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes in this process, which prove by certificates that they belong together: whichever is asked tells of all and manages all. */
+/**
+ * Three nodes in this process, which authenticate each other by certificates. Each node reports on and manages the
+ * whole cluster.
+ */
 @Tag("slow")
 class OneViewTest {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -105,7 +108,7 @@ class OneViewTest {
     }
 
     @Test
-    void eachTellsOfAllNodes() throws Exception {
+    void eachNodeReportsAllNodes() throws Exception {
         for (int i = 0; i < 3; i++) {
             assertThat(texts(get(i, "nodes"), "name")).containsExactly("n1", "n2", "n3");
             assertThat(get(i, "nodes/n3").path("running").asBoolean()).isTrue();
@@ -146,7 +149,7 @@ class OneViewTest {
     }
 
     @Test
-    void alarmsAreThoseOfAllNodes() throws Exception {
+    void theAlarmsCheckCoversAllNodes() throws Exception {
         put(2, "ctl/environment/disk_free_limit.absolute", "{\"value\":\"1000TB\"}");
         Awaitility.await()
                 .until(() -> ask(0, "GET", "health/checks/alarms").body().contains("\"node\":\"n3\""));
@@ -156,14 +159,14 @@ class OneViewTest {
     }
 
     @Test
-    void whoIsUpIsNotForgotten() throws Exception {
+    void aRunningNodeCannotBeForgotten() throws Exception {
         HttpResponse<String> refused = ask(0, "DELETE", "cluster/nodes/n3");
         assertThat(refused.statusCode()).isEqualTo(400);
         assertThat(refused.body()).contains("node 'n3' is running", "jumpmq cluster leave");
     }
 
     @Test
-    void aQueueIsToldByItsHomeAndCountedOnce() throws Exception {
+    void aQueueIsReportedByItsLeaderAndCountedOnce() throws Exception {
         try (Connection connection = connection(0, "publisher")) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
@@ -219,7 +222,7 @@ class OneViewTest {
     }
 
     @Test
-    void commandsTellOfAllNodes() {
+    void commandsReportOnAllNodes() {
         assertThat(printed("cluster forget n3"))
                 .contains("'there' in virtual host '/'")
                 .doesNotContain("'here'");
@@ -238,7 +241,7 @@ class OneViewTest {
     }
 
     @Test
-    void changesOfRingsAreToldForEachNode() throws Exception {
+    void aRingChangeIsReportedForEachNode() throws Exception {
         String definitions = "{\"exchanges\":[{\"vhost\":\"/\",\"name\":\"new\",\"type\":\"x-consistent-hash\"}]}";
         assertThat(ask(0, "POST", "definitions?await=all", definitions).statusCode())
                 .isEqualTo(204);
@@ -253,7 +256,7 @@ class OneViewTest {
     }
 
     @Test
-    void metricsTellHowTheClusterStands() {
+    void metricsReportTheClustersState() {
         HttpRequest scrape = HttpRequest.newBuilder(
                         URI.create("http://127.0.0.1:" + NODES.get(1).prometheusPort() + "/metrics"))
                 .build();

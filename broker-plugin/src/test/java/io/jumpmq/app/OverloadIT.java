@@ -44,9 +44,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker process with a small heap, and clients that want more memory than that: it refuses them, or has them wait, and a client
- * that publishes and consumes a little meanwhile notices nothing. A broker that runs out of memory would leave all of them
- * waiting: that has an end, too.
+ * Clients demand more memory than a broker process with a small heap has. The broker must refuse or block them, while a
+ * light client that publishes and consumes notices nothing. If the broker ran out of memory, all clients would hang, so
+ * the tests have a timeout.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
@@ -57,7 +57,7 @@ class OverloadIT {
     private static final int PATIENCE_SECONDS = 60;
     private static final int FRAME_BYTES = 100_000;
 
-    /** The attacks last so long, and are then looked at. */
+    /** How long an overload lasts before the results are checked. */
     private static final int OVERLOAD_SECONDS = 5;
 
     private static final int PAUSE_MILLIS = 20;
@@ -123,7 +123,7 @@ class OverloadIT {
         }
         process.destroy();
         assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
-        drain.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS)); // It writes what was left.
+        drain.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS)); // It writes the rest of the log.
     }
 
     @Test
@@ -152,7 +152,7 @@ class OverloadIT {
     }
 
     @Test
-    void halvesOfFrames() throws Exception {
+    void halfSentFrames() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(1_000, out -> {
                 announce(out, 1, FRAME_BYTES);
@@ -178,7 +178,7 @@ class OverloadIT {
     }
 
     @Test
-    void answersAndMessagesThatAreNotRead() throws Exception {
+    void deliveriesAndReturnsThatAreNotRead() throws Exception {
         during("", () -> {
             for (int i = 0; i < 8; i++) {
                 String queue = "unread-" + i;
@@ -216,7 +216,7 @@ class OverloadIT {
     }
 
     @Test
-    void messagesThatAnAnswerHasNoRoomForStayInTheirQueue() throws Exception {
+    void messagesThatDoNotFitIntoAnHttpResponseStayInTheirQueue() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setPort(port);
         try (Connection connection = factory.newConnection()) {
@@ -224,7 +224,7 @@ class OverloadIT {
             channel.confirmSelect();
             channel.queueDeclare("q", false, false, false, null);
             channel.basicPublish("", "q", null, "x".repeat(5 << 20).getBytes(UTF_8));
-            channel.basicPublish("", "q", null, new byte[6 << 20]); // Six times as much as text in JSON.
+            channel.basicPublish("", "q", null, new byte[6 << 20]); // Zero bytes grow sixfold in JSON.
             channel.waitForConfirmsOrDie();
 
             assertThat(fetchAll()).as("as many as fit").isEqualTo(200);
@@ -251,7 +251,10 @@ class OverloadIT {
         void begin() throws Exception;
     }
 
-    /** Has a small client work during an overload, until the broker has logged what is expected and there is enough to judge. */
+    /**
+     * Runs a light client during an overload, until the broker has logged the expected text and there are enough
+     * latencies to judge.
+     */
     private void during(String expected, Overload overload) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setPort(port);
@@ -268,7 +271,7 @@ class OverloadIT {
                     (tag, delivery) -> received.add(new String(delivery.getBody(), UTF_8)),
                     tag -> received.add("cancelled"));
             for (int i = 0; i < 20; i++) {
-                exchange(channel, queue, i, received); // Nobody's first message is fast.
+                exchange(channel, queue, i, received); // Warm-up: the first messages are always slow.
             }
             overload.begin();
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(OVERLOAD_SECONDS);
@@ -297,7 +300,7 @@ class OverloadIT {
         return Files.readString(folder.resolve("log"));
     }
 
-    /** One message to the queue, confirmed, and back; how long that took, in milliseconds. */
+    /** Publishes one message, waits for its confirm and its delivery, and returns the elapsed milliseconds. */
     private static long exchange(Channel channel, String queue, int number, ConcurrentLinkedQueue<String> received)
             throws Exception {
         long begun = System.nanoTime();
@@ -313,7 +316,7 @@ class OverloadIT {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
     }
 
-    /** Clients that open a connection and its channel 1, send what they are told, and never read. */
+    /** Starts clients that open a connection and channel 1, send the script's bytes, and never read. */
     private void attack(int clients, Consumer<ByteBuf> script) {
         ByteBuf out = Unpooled.buffer();
         Opening.write(out, 2047, 0);
@@ -331,7 +334,7 @@ class OverloadIT {
                 sockets.add(socket);
                 socket.getOutputStream().write(bytes);
             } catch (IOException e) {
-                // It was closed: that is what this is about.
+                // The broker has closed the connection, as expected.
             }
         });
         sending.setDaemon(true);
@@ -353,7 +356,7 @@ class OverloadIT {
         }
     }
 
-    /** The status of the answer; -1: the connection was closed before all was sent. */
+    /** Uploads definitions of this size. Returns the status, or -1 if the connection was closed before all was sent. */
     private int upload(int size) {
         try {
             HttpURLConnection request =

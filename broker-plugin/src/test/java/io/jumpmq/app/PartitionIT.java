@@ -21,16 +21,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes with faults between them, or that stand still; all the while, clients make a {@link CatalogHistory}. */
+/** Three processes whose links fail, or that are suspended, while clients record a {@link CatalogHistory}. */
 @Tag("sweep")
 class PartitionIT {
     private static final int PARTITION_SECONDS = 30;
     private static final String SPARE_BINDINGS = "bindings/%2F/e/orders/q/spare";
 
-    /** A request that waits for an answer from afar takes longer. */
+    /** The limit for an immediate refusal. A request that waited for another node would take longer. */
     private static final long AT_ONCE_MILLIS = 2_000;
 
-    /** From the end of a partition until all nodes have the same rings, on a machine that other process tests keep busy. */
+    /**
+     * The limit from the end of a partition until all nodes have the same rings, on a machine that other process tests
+     * keep busy.
+     */
     private static final long HEALED_MILLIS = 15_000;
 
     @TempDir
@@ -55,7 +58,7 @@ class PartitionIT {
         history.close();
     }
 
-    /** On the connections that one has opened to the other, nothing arrives any more. */
+    /** Drops all traffic on the connections that one node has opened to the other. */
     private void cut(NodeProcess from, NodeProcess to) {
         nodes.proxy(to).cut(from.name);
     }
@@ -87,7 +90,7 @@ class PartitionIT {
         }
     }
 
-    /** Has a declare and a bind refused: after so many milliseconds. */
+    /** Checks that a declaration and a bind are refused, and returns how many milliseconds that took. */
     private static long refuse(NodeProcess node) {
         long since = System.nanoTime();
         assertThat(node.status("PUT", "queues/%2F/refused", "{}")).isEqualTo(503);
@@ -121,7 +124,7 @@ class PartitionIT {
         assertThat(millis).isLessThan(HEALED_MILLIS);
     }
 
-    /** Gives each node a queue, and somebody who publishes to all of them. */
+    /** Gives each node a queue, and a publisher that publishes to all queues. */
     private List<Ledger> publish() throws Exception {
         for (NodeProcess node : nodes.all()) {
             bind(node);
@@ -143,7 +146,7 @@ class PartitionIT {
         Ledger.check(ledgers, nodes.all().get(0), names);
     }
 
-    /** The one that led is alone: it has most to forget. */
+    /** Isolates the leader, because it has the most uncommitted changes to discard. */
     @Test
     void bothSidesOfAPartitionAgreeSoonAfterItAndHaveLostNothing() throws Exception {
         List<Ledger> ledgers = publish();
@@ -157,7 +160,7 @@ class PartitionIT {
         long cut = System.nanoTime();
         NodeProcess.await(
                 "it notices", () -> !alone.get("cluster").path("quorum").asBoolean(true));
-        long refusedMillis = refuse(alone); // Until then, the others might have chosen it again.
+        long refusedMillis = refuse(alone); // Before it notices, the others could still re-elect it.
         System.out.printf("Alone for %,d ms; a change is refused after %,d ms%n", millisSince(cut), refusedMillis);
         NodeProcess.await(
                 "the others go on",
@@ -179,9 +182,9 @@ class PartitionIT {
         check(ledgers);
     }
 
-    /** As between distant places: 50 ms each way, and one in a hundred packets is sent again. */
+    /** Simulates distant sites: a delay of 50 ms each way, and one packet in a hundred is retransmitted. */
     @Test
-    void slowLinksThatLoseLoseNoMessage() throws Exception {
+    void slowAndLossyLinksLoseNoMessage() throws Exception {
         nodes.all().forEach(node -> nodes.proxy(node).slow(50, 1));
         List<Ledger> ledgers = publish();
         for (int i = 0; i < 10; i++) {
@@ -195,7 +198,7 @@ class PartitionIT {
     }
 
     @Test
-    void whoeverHearsNothingOrStandsStillCatchesUp() throws Exception {
+    void aNodeThatReceivesNothingOrIsSuspendedCatchesUp() throws Exception {
         declareAtDeafLeader();
         for (NodeProcess still : List.of(leader(), nodes.others(leader()).get(0))) {
             bind(still);
@@ -213,8 +216,9 @@ class PartitionIT {
     }
 
     /**
-     * Its connections are half open: its entry reaches the others, and their answers do not reach it. So it hands the declare to its
-     * successor, who has it already, and the client asks once more, too.
+     * Declares a queue at a leader whose links work in one direction only: its log entry reaches the others, but their
+     * replies do not reach it. It therefore forwards the declaration to its successor, which has it already, and the
+     * client repeats it as well.
      */
     private void declareAtDeafLeader() {
         NodeProcess deaf = leader();

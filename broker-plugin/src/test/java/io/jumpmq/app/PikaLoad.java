@@ -9,11 +9,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** As {@link ClusterLoad}, by pika, on a ring of its own: {@code cluster_ledger.py}, which gives up by itself when it waits too long. */
+/**
+ * Like {@link ClusterLoad}, but with pika and on its own ring. It runs {@code cluster_ledger.py}, which exits by itself
+ * when it waits too long.
+ */
 final class PikaLoad implements AutoCloseable {
     private final Process process;
 
-    /** Begins, with queues of this {@code x-queue-type}. */
+    /** Starts the clients, with queues of this {@code x-queue-type}. */
     PikaLoad(List<NodeProcess> nodes, String queueType) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Installed.python(),
@@ -26,12 +29,12 @@ final class PikaLoad implements AutoCloseable {
                 .start();
     }
 
-    /** Waits until a message that is published through each node after this call was confirmed, and each queue has delivered. */
+    /** Waits until each node has confirmed a message published after this call, and each queue has delivered. */
     void awaitProgress() throws IOException {
         ask("progress");
     }
 
-    /** Publishes no more, and looks into the ledger. All nodes have to be up. */
+    /** Stops publishing, and checks the ledger. All nodes must be up. */
     void check() throws IOException {
         System.out.println("pika " + ask("check"));
     }

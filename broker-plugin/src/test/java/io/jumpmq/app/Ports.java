@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.net.ServerSocket;
 
 /**
- * Ports for servers that start later, or again. None is among those that systems give to outgoing connections, and test processes
- * that run side by side have a range each: so nobody takes one while its server is down.
+ * Ports for servers that start later, or restart. They lie outside the system's range for outgoing connections, and
+ * each parallel test process has its own range, so nothing takes a port while its server is down.
  */
 public final class Ports {
     private static final int RANGE = 1_000;
@@ -15,13 +15,13 @@ public final class Ports {
 
     private Ports() {}
 
-    /** Another one each time. */
+    /** A free port, a different one on each call. */
     public static synchronized int free() {
         for (int tried = 0; tried < RANGE; tried++) {
             try (ServerSocket socket = new ServerSocket(FIRST + next++ % RANGE)) {
                 return socket.getLocalPort();
             } catch (IOException e) {
-                // The next one.
+                // The port is taken; try the next one.
             }
         }
         throw new IllegalStateException("no port is free from " + FIRST + " on");

@@ -33,12 +33,12 @@ final class ProcessingLog {
         this.file = Files.createFile(file);
     }
 
-    /** For consumers in this process, on any thread. Returns whether to acknowledge. */
+    /** Logs a delivery for a consumer in this process, on any thread. Returns whether to acknowledge it. */
     boolean process(String consumer, byte[] body) {
         return process(consumer, body, ThreadLocalRandom.current().nextInt(100) > 0);
     }
 
-    /** The same, with a given outcome. */
+    /** Logs a delivery with the given outcome. */
     boolean process(String consumer, byte[] body, boolean accepted) {
         String line = consumer + (accepted ? " ack " : " nack ") + new String(body, US_ASCII) + "\n";
         try {

@@ -60,7 +60,7 @@ class ProxyProtocolTest {
         broker.close();
     }
 
-    /** Version 1 is given as text, version 2 in hexadecimal. */
+    /** The bytes of a header. Version 1 is given as text, version 2 in hexadecimal. */
     private static byte[] bytes(String header) {
         return header.startsWith(V2) ? HexFormat.of().parseHex(header) : (header + "\r\n").getBytes(US_ASCII);
     }

@@ -41,7 +41,7 @@ class QuietShutdownTest {
     }
 
     @RepeatedTest(3)
-    void requestsAreInProgress() throws IOException {
+    void stoppingWithRequestsInProgressLogsNoError() throws IOException {
         try (JumpMq node = JumpMq.builder()
                 .host("127.0.0.1")
                 .port(0)

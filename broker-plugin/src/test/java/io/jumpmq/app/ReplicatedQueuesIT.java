@@ -52,7 +52,7 @@ class ReplicatedQueuesIT {
     private ThreeNodes cluster;
     private ClusterLoad load;
 
-    /** Null: it is not installed. */
+    /** Null if pika is not installed. */
     private PikaLoad pika;
 
     @BeforeEach
@@ -82,7 +82,7 @@ class ReplicatedQueuesIT {
     }
 
     @Test
-    @Timeout(value = 6, unit = TimeUnit.HOURS) // For hundreds of kills; each wait has its own limit.
+    @Timeout(value = 6, unit = TimeUnit.HOURS) // Long enough for hundreds of kills; each wait has its own limit.
     void clientsNoticeOnlyPauses() throws Exception {
         for (int round = 1; round <= ROUNDS; round++) {
             for (int i = 1; i <= KILLS; i++) {
@@ -128,7 +128,7 @@ class ReplicatedQueuesIT {
         nodes.forEach(NodeProcess::awaitReady);
     }
 
-    /** Nothing passes from a leader to the others, or from them to it, until another node leads. */
+    /** Blocks all traffic from a leader to the others, or from them to it, until another node leads. */
     private void partition(boolean outward) {
         String queue = anyQueue();
         awaitInSync(queue);

@@ -31,7 +31,7 @@ class RestartWhileForwardingTest {
     }
 
     @Test
-    void aRollingRestartNeitherDuplicatesNorLosesThem(@TempDir Path folder) throws Exception {
+    void aRollingRestartNeitherDuplicatesNorLosesDeadLetters(@TempDir Path folder) throws Exception {
         Map<String, String> settings =
                 Map.of("cluster.secret_file", folder.resolve("secret").toString());
         nodes.addAll(EmbeddedCluster.start(3, folder, settings));

@@ -29,7 +29,8 @@ class RestartedMemberTest {
     }
 
     @Test
-    void whatExpiredWhileItWasDownReachesItsDeadLetterQueueOnAnotherNode(@TempDir Path folder) throws Exception {
+    void messagesThatExpiredWhileTheirNodeWasDownReachADeadLetterQueueOnAnotherNode(@TempDir Path folder)
+            throws Exception {
         Map<String, String> settings =
                 Map.of("cluster.secret_file", folder.resolve("secret").toString());
         List<JumpMq> nodes = EmbeddedCluster.start(3, folder, settings);

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Publishes a message for each key and sees where it lands, without the cost of consuming it: the keys of one queue are sent together, and
- * a purge of that queue has to find just as many messages.
+ * Publishes a message for each key and checks which queue receives it, without the cost of consuming it. The keys of
+ * one queue are sent together, and a purge of that queue must then find exactly that many messages.
  */
 final class RoutedKeys {
     private static final int CHANNEL = 1_000;
@@ -40,7 +40,7 @@ final class RoutedKeys {
     /**
      * Sends all keys through a node.
      *
-     * @param down queues that may be out of reach: their keys must land in none of the others
+     * @param down queues that may be unreachable; their keys must not reach any other queue
      */
     void assertLand(NodeProcess node, Set<String> down) throws Exception {
         List<String> up = publishesByQueue.keySet().stream()
@@ -73,7 +73,7 @@ final class RoutedKeys {
         }
     }
 
-    /** As frames, for the client's own publish makes a system call for each message. */
+    /** Writes the frames directly, because the client's own publish makes a system call for each message. */
     private int publish(AMQConnection connection, String queue) throws IOException {
         Frame header = new AMQP.BasicProperties().toFrame(CHANNEL, 0);
         List<Frame> publishes = publishesByQueue.getOrDefault(queue, List.of());

@@ -96,7 +96,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void metricsTellRoutersFromNodes() throws Exception {
+    void metricsDistinguishRoutersFromNodes() throws Exception {
         assertThat(ask(router.prometheusPort(), "GET", "/metrics", "").body())
                 .contains("rabbitmq_identity_info{jumpmq_role=\"router\"");
     }
@@ -293,7 +293,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void aRouterBehindWhatTheNodesKeepLoadsASnapshot() throws Exception {
+    void aRouterThatLagsBehindTheNodesRetainedChangesLoadsASnapshot() throws Exception {
         Channel direct = channel(node);
         direct.exchangeDeclare("replaced", "fanout", true);
         channel(router).exchangeDeclare("replaced", "fanout", true);

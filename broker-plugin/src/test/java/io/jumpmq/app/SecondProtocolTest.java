@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A protocol that the broker does not know is given to it beside AMQP 0-9-1: one port speaks both. */
+/** The broker is given a second, made-up protocol beside AMQP 0-9-1, and serves both on one port. */
 @Tag("slow")
 class SecondProtocolTest {
     private static final byte[] AMQP_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
@@ -65,7 +65,7 @@ class SecondProtocolTest {
         return factory.newConnection();
     }
 
-    /** A client of the second protocol publishes to a queue, which has one message then. */
+    /** Publishes over the second protocol, and waits until the queue has one message. */
     private void put(Channel channel, String text, String queue) throws IOException {
         try (Socket ping = connect()) {
             send(ping, "PING....PUT " + queue + " " + text + "\n");
@@ -129,7 +129,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void theFirstBytesMayComeOneByOneOrWithWhatFollows() throws Exception {
+    void theProtocolHeaderMayArriveByteByByteOrWithLaterData() throws Exception {
         try (Socket slow = connect();
                 Socket fast = connect()) {
             for (char c : "PING....PING\n".toCharArray()) {
@@ -142,7 +142,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void whoSpeaksNeitherIsToldOfTheFirst() throws Exception {
+    void anUnknownProtocolHeaderIsAnsweredWithThatOfTheFirstProtocol() throws Exception {
         try (Socket stranger = connect()) {
             send(stranger, "PONG....");
             assertThat(stranger.getInputStream().readAllBytes()).isEqualTo(AMQP_HEADER);
@@ -150,7 +150,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void itsMistakesAndTheServersEndCloseIt() throws Exception {
+    void aProtocolErrorOrAShutdownClosesAConnectionOfTheSecondProtocol() throws Exception {
         try (Socket wrong = connect();
                 Socket right = connect()) {
             send(wrong, "PING....PING\nPANG\nPING\n");
@@ -186,7 +186,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void whatOnePublishesTheOtherGetsInItsOwnFormat() throws Exception {
+    void aMessageIsConvertedToItsConsumersProtocol() throws Exception {
         try (Connection connection = amqp();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("fetched", true, false, false, Map.of());
@@ -206,7 +206,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void aMessageDiesInTheFormatThatItCameIn() throws Exception {
+    void aMessageIsDeadLetteredInItsOriginalFormat() throws Exception {
         try (Connection connection = amqp();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("dead", true, false, false, Map.of());
@@ -247,7 +247,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void whatIsInAFormatThatNobodyKnowsAnyMoreIsSetAside() throws Exception {
+    void aStoredMessageInAnUnknownFormatIsQuarantined() throws Exception {
         try (Connection connection = amqp();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("q", true, false, false, Map.of());

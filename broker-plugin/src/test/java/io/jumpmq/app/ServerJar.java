@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Starts the servers of tests cheaply: with the classes of a busy server from an archive, which takes half the time. */
+/** Starts test servers with a class-data archive of a busy server, which halves their start time. */
 public final class ServerJar {
     private static final Path JAR = Path.of("target", "jumpmq.jar").toAbsolutePath();
     private static final Path ARCHIVE = JAR.resolveSibling("test-servers.jsa");
@@ -38,7 +38,7 @@ public final class ServerJar {
             } finally {
                 classes = Files.exists(ARCHIVE)
                         ? "-XX:SharedArchiveFile=" + ARCHIVE
-                        : "-Xshare:auto"; // Not every Java makes one.
+                        : "-Xshare:auto"; // Not every JVM can create an archive.
             }
         }
         List<String> command = new ArrayList<>(List.of(
@@ -58,7 +58,7 @@ public final class ServerJar {
     private static void updateArchive() throws IOException {
         String wanted = Files.size(JAR) + " " + Files.getLastModifiedTime(JAR) + " " + Runtime.version();
         try (RandomAccessFile stamp = new RandomAccessFile(STAMP.toFile(), "rw")) {
-            stamp.getChannel().lock(); // Closing the file releases it.
+            stamp.getChannel().lock(); // Closing the file releases the lock.
             if (!wanted.equals(stamp.readLine())) {
                 stamp.setLength(0);
                 Files.deleteIfExists(ARCHIVE);
@@ -86,7 +86,7 @@ public final class ServerJar {
         }
     }
 
-    /** Has the first server load the classes of a busy cluster member, and stops it. */
+    /** Makes the first server load the classes of a busy cluster member, and stops it. */
     private static void exercise(NodeProcess first, NodeProcess second) throws IOException, InterruptedException {
         List<NodeProcess> nodes = List.of(first, second);
         List<String> queues = List.of("a", "b", "c", "d");

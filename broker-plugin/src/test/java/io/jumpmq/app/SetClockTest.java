@@ -20,7 +20,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Somebody sets the machine's clock: what runs does not notice, a restart counts by the new time. */
+/** Setting the machine's clock does not affect a running broker, but a restarted one uses the new time. */
 class SetClockTest {
     private static final long HOUR = 3_600_000;
     private static final long START = 1_700_000_000_000L;
@@ -71,7 +71,7 @@ class SetClockTest {
     }
 
     @Test
-    void aMessageLivesAsLongAsItWasTo() throws Exception {
+    void settingTheClockDoesNotChangeAMessagesRemainingTtl() throws Exception {
         for (long hours : new long[] {-1, 1}) {
             try (JumpMq broker = start();
                     Connection connection = connect(broker)) {
@@ -81,13 +81,14 @@ class SetClockTest {
                 pass(59_000);
                 assertThat(isThere(channel)).isTrue();
                 pass(1_000);
-                await().until(() -> !isThere(channel)); // A loop's turn has one time, and that of the last may go on.
+                await().until(() ->
+                        !isThere(channel)); // A loop reads the time once per turn, and its last turn may still run.
             }
         }
     }
 
     @Test
-    void aRestartCountsByTheWallsTime() throws Exception {
+    void afterARestartTheTtlFollowsTheWallClock() throws Exception {
         try (JumpMq broker = start();
                 Connection connection = connect(broker)) {
             publishForAMinute(connection.createChannel());
@@ -105,7 +106,7 @@ class SetClockTest {
     }
 
     @Test
-    void aDeadLetterTellsTheWallsTime() throws Exception {
+    void aDeadLettersTimestampFollowsTheWallClock() throws Exception {
         try (JumpMq broker = start();
                 Connection connection = connect(broker)) {
             Channel channel = connection.createChannel();

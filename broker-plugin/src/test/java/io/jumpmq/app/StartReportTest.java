@@ -16,7 +16,7 @@ class StartReportTest {
     private final List<String> told = new CopyOnWriteArrayList<>();
 
     @Test
-    void itTellsAgainAndAgainWhatAStartIsAtAndHowFarItIs() {
+    void aSlowStartRepeatedlyLogsItsStepAndProgress() {
         AtomicInteger queues = new AtomicInteger();
         try (StartReport report = new StartReport(told::add, 1, 1)) {
             report.at("reads messages/1.log");
@@ -30,7 +30,7 @@ class StartReportTest {
     }
 
     @Test
-    void aQuickStartIsNotTalkedAbout() {
+    void aQuickStartLogsNoProgress() {
         try (StartReport report = new StartReport(told::add, 60_000, 1)) {
             report.at("opens its ports");
         }
@@ -42,7 +42,7 @@ class StartReportTest {
     }
 
     @Test
-    void aSlowStartIsNoWarningAboutTheConfiguration() {
+    void aSlowStartDoesNotCountAsAConfigurationWarning() {
         Set<String> warnings = new HashSet<>();
         ConfigCommand.run(
                 () -> {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Processes that do not belong to a cluster, or not any more: they stay outside, and both sides say why, once. */
+/** Processes that do not belong to a cluster, or no longer do, are kept out of it. Both sides log the reason once. */
 @Tag("slow")
 class StrangeNodesIT {
     @TempDir
@@ -50,7 +50,7 @@ class StrangeNodesIT {
         for (NodeProcess node : logs) {
             NodeProcess.await(node.name + " says: " + words, () -> node.log().contains(words));
         }
-        TimeUnit.SECONDS.sleep(3); // It is tried again and again.
+        TimeUnit.SECONDS.sleep(3); // The node retries meanwhile, which must not repeat the warning.
         for (NodeProcess node : logs) {
             assertThat(node.log().lines().filter(line -> line.contains(" WARN  cluster ") && line.contains(words)))
                     .as(node.log())
@@ -59,7 +59,7 @@ class StrangeNodesIT {
     }
 
     @Test
-    void aWrongSecret() throws Exception {
+    void aNodeWithAWrongSecretIsRefused() throws Exception {
         Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
         Files.writeString(elsewhere.resolve("secret"), "not the one of the cluster");
         NodeProcess stranger = node("n2", elsewhere).join(first);
@@ -67,9 +67,12 @@ class StrangeNodesIT {
         assertThat(first.get("cluster").path("nodes")).hasSize(1);
     }
 
-    /** No release speaks an older version of the link protocol, so the test says what one would say first. */
+    /**
+     * No release has an older version of the link protocol, so the test sends the opening that such a version would
+     * send.
+     */
     @Test
-    void anOlderVersion() throws Exception {
+    void anOlderLinkProtocolIsRefused() throws Exception {
         String reason = "speaks versions 0 to 0 of the link protocol";
         try (Socket older = new Socket(InetAddress.getLoopbackAddress(), first.clusterPort)) {
             older.setSoTimeout(60_000);
@@ -83,9 +86,11 @@ class StrangeNodesIT {
         NodeProcess.await("the log says why", () -> first.log().contains(reason));
     }
 
-    /** It has lost its disk, was started as the first of a cluster, and is now where the others look for the one that it was. */
+    /**
+     * A node has lost its disk and has founded a new cluster, at the address where the others expect their old member.
+     */
     @Test
-    void anotherCluster() throws Exception {
+    void aNodeOfAnotherClusterIsRefused() throws Exception {
         NodeProcess lost = node("n2", folder).join(first).awaitReady();
         lost.kill();
         Files.move(folder.resolve("n2"), folder.resolve("lost"));
@@ -94,7 +99,7 @@ class StrangeNodesIT {
     }
 
     @Test
-    void aCopyOfADisk() throws Exception {
+    void aNodeOnACopyOfAnothersDataDirectoryIsRefused() throws Exception {
         NodeProcess second = node("n2", folder).join(first).awaitReady();
         copy(folder.resolve("n2"), folder.resolve("n3"));
         NodeProcess copy = node("n3", folder).start();
@@ -109,7 +114,7 @@ class StrangeNodesIT {
     }
 
     @Test
-    void aForgottenNodeThatComesBack() throws Exception {
+    void aForgottenNodeThatComesBackExits() throws Exception {
         NodeProcess second = node("n2", folder).join(first).awaitReady();
         second.kill();
         forget(second);
@@ -127,10 +132,10 @@ class StrangeNodesIT {
         assertThat(third.log()).contains("Stopping this node: this node was removed from its cluster");
     }
 
-    /** The others have known the one that was there before it. */
+    /** The other nodes knew the previous node at this address. */
     @Test
     @Tag("long")
-    void aNewNodeInThePlaceOfAForgottenOne() throws Exception {
+    void aNewNodeAtTheAddressOfAForgottenOneJoinsWithoutWarnings() throws Exception {
         NodeProcess second = node("n2", folder).join(first).awaitReady();
         NodeProcess third = node("n3", folder).join(first).awaitReady();
         second.kill();
@@ -139,14 +144,14 @@ class StrangeNodesIT {
         second.join(first).awaitReady();
         NodeProcess.await(
                 "all are there", () -> third.get("cluster").path("nodes").size() == 3);
-        TimeUnit.SECONDS.sleep(3); // They would call again and again.
+        TimeUnit.SECONDS.sleep(3); // Time for the others to retry the forgotten node, if they still did.
         for (NodeProcess node : nodes) {
             assertThat(node.log()).doesNotContain("at this address, but found");
         }
     }
 
     @Test
-    void aNodeThatFindsNobodyStopsInOrder() throws Exception {
+    void aNodeThatFindsNoClusterStopsCleanly() throws Exception {
         NodeProcess lonely = node("n2", folder).start("--join", "127.0.0.1:1");
         NodeProcess.await("it tries", () -> lonely.log().contains("Still starting"));
         lonely.stop();

@@ -32,15 +32,15 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate made for a test alone.
+ * A certificate that is generated for one test.
  *
- * @param certificate PEM
- * @param key its private key, PEM
+ * @param certificate its PEM file
+ * @param key the PEM file of its private key
  */
 public record TestCertificate(Path certificate, Path key, X500Principal subject, KeyPair keys) {
     private static final SecureRandom SERIAL_NUMBERS = new SecureRandom();
 
-    /** A self-signed one for {@code localhost}, in files of the name given. */
+    /** A self-signed certificate for {@code localhost}, in files with the given name. */
     public static TestCertificate of(Path directory, String name, int daysValid) throws Exception {
         return of(directory, name, Instant.now(), daysValid);
     }
@@ -50,19 +50,19 @@ public record TestCertificate(Path certificate, Path key, X500Principal subject,
         return own.issue(own, validFrom, daysValid, forHost("localhost"));
     }
 
-    /** An authority. */
+    /** A root CA. */
     public static TestCertificate authority(Path directory, String name) throws Exception {
         TestCertificate own = withNewKey(directory, name);
         return own.issue(
                 own, Instant.now(), 90, Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)));
     }
 
-    /** The same key with a certificate for {@code host} that an authority has signed. */
+    /** The same key, with a certificate for {@code host} that a CA has signed. */
     public TestCertificate signedBy(TestCertificate authority, String host) throws Exception {
         return issue(authority, Instant.now(), 30, forHost(host));
     }
 
-    /** An authority below another, or a root, that expires this many days from now. */
+    /** An intermediate CA, or a root if the issuer is null, that expires this many days from now. */
     public static TestCertificate authority(Path directory, String name, @Nullable TestCertificate issuer, int days)
             throws Exception {
         TestCertificate own = withNewKey(directory, name);
@@ -83,7 +83,7 @@ public record TestCertificate(Path certificate, Path key, X500Principal subject,
                         Extension.create(Extension.basicConstraints, true, new BasicConstraints(true)));
     }
 
-    /** A file with the certificates of several. */
+    /** Writes several certificates into one file. */
     public static Path bundle(Path file, TestCertificate... all) throws IOException {
         StringBuilder text = new StringBuilder();
         for (TestCertificate one : all) {
@@ -124,17 +124,17 @@ public record TestCertificate(Path certificate, Path key, X500Principal subject,
         return this;
     }
 
-    /** For a listener that asks clients for nothing. */
+    /** The TLS settings of a listener that requests no client certificates. */
     public Tls tls() throws IOException {
         return Tls.load(certificate, key, null, false, false);
     }
 
-    /** For clients that trust this certificate, or what it has signed. */
+    /** A client context that trusts this certificate, and those that it has signed. */
     public SSLContext trust() throws Exception {
         return context(null);
     }
 
-    /** Likewise for one that shows a certificate of its own. */
+    /** A client context that trusts this certificate, and presents the given client certificate. */
     public SSLContext trust(TestCertificate client) throws Exception {
         char[] password = {};
         KeyStore store = KeyStore.getInstance("JKS");

@@ -35,7 +35,7 @@ final class TestIssuer implements AutoCloseable {
 
     final AtomicInteger keyRequests = new AtomicInteger();
 
-    /** Responses with keys wait for it. */
+    /** Responses with keys wait until this future completes. */
     volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
     volatile String keys = new JWKSet(KEY).toString();
@@ -109,7 +109,7 @@ final class TestIssuer implements AutoCloseable {
         keys = new JWKSet(key).toString();
     }
 
-    /** Ada's valid claims, overridden by pairs of name and value. */
+    /** Valid claims for the user Ada, overridden by pairs of name and value. */
     Payload claims(Object... pairs) {
         Map<String, Object> claims = new HashMap<>(Map.of("iss", url(), "aud", "mq", "sub", "ada"));
         for (int i = 0; i < pairs.length; i += 2) {

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** A cluster of three processes, each behind a proxy by which the others reach it. */
+/** A cluster of three processes, each behind a proxy through which the others reach it. */
 final class ThreeNodes {
     private final Map<NodeProcess, FaultProxy> proxies = new LinkedHashMap<>();
 
-    /** Starts them, and waits until each has a vote. */
+    /** Starts the nodes, and waits until each has a vote. */
     ThreeNodes(Path folder) throws IOException {
         for (int i = 1; i <= 3; i++) {
             NodeProcess node = new NodeProcess("n" + i, folder);
@@ -61,14 +61,14 @@ final class ThreeNodes {
         return Objects.requireNonNull(proxies.get(node));
     }
 
-    /** Starts one that has ended, and does not wait. */
+    /** Restarts a node that has exited, and does not wait for it. */
     NodeProcess start(NodeProcess node, String... more) throws IOException {
         List<String> options = new ArrayList<>(List.of("--set", "cluster.host=" + host(node)));
         options.addAll(List.of(more));
         return node.start(options.toArray(String[]::new));
     }
 
-    /** Kills all. */
+    /** Kills all nodes. */
     void end() throws InterruptedException {
         for (Map.Entry<NodeProcess, FaultProxy> node : proxies.entrySet()) {
             node.getKey().kill();

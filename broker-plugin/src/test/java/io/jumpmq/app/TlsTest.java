@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
-/** A client with and without trust, on a listener with TLS. The certificate is made for this test alone. */
+/** AMQP over TLS, with clients that trust the generated certificate and clients that do not. */
 class TlsTest {
     @TempDir
     private static Path directory;
@@ -93,7 +93,7 @@ class TlsTest {
 
     @ParameterizedTest
     @EnumSource
-    @SuppressWarnings("deprecation") // Applications still use it.
+    @SuppressWarnings("deprecation") // Applications still use the NIO mode.
     void theNioClientConnectsWithTls12(Provider provider) throws Exception {
         try (JumpMq broker = start(provider.tls())) {
             ConnectionFactory factory = trusting(broker.port());
@@ -128,7 +128,7 @@ class TlsTest {
 
     @ParameterizedTest
     @EnumSource
-    void soDoesAClientOfAmqp10(Provider provider) throws Exception {
+    void anAmqp10ClientPublishesOverTls(Provider provider) throws Exception {
         ConnectionOptions options =
                 new ConnectionOptions().user("guest").password("guest").sslEnabled(true);
         options.sslOptions().sslContextOverride(server.trust());
@@ -149,7 +149,7 @@ class TlsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aClientWithoutTrustTurnsAway(Provider provider) throws Exception {
+    void aClientThatDoesNotTrustTheCertificateFailsTheHandshake(Provider provider) throws Exception {
         try (JumpMq broker = start(provider.tls())) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setHost("localhost");
@@ -168,7 +168,7 @@ class TlsTest {
 
     @ParameterizedTest
     @EnumSource
-    void theLastWordsReachAClientThatHasMuchOnItsWay(Provider provider) throws Exception {
+    void theBrokersLastBytesReachAClientThatIsStillSending(Provider provider) throws Exception {
         try (JumpMq broker = start(provider.tls())) {
             for (int i = 0; i < 20; i++) {
                 try (Socket socket = server.trust().getSocketFactory().createSocket("localhost", broker.port())) {
@@ -209,7 +209,7 @@ class TlsTest {
         try {
             socket.getOutputStream().write(new byte[1 << 20]);
         } catch (IOException e) {
-            // It was cut off: what was said has to be there all the same.
+            // The broker has closed the connection, but its reply must still be readable.
         }
     }
 
@@ -241,7 +241,7 @@ class TlsTest {
     }
 
     @Test
-    void certificateAndKeyMayBeInOneFileWithWordsAround() throws Exception {
+    void certificateAndKeyMayShareAFileWithOtherText() throws Exception {
         Path both = Files.writeString(
                 directory.resolve("both"),
                 "subject: CN=server\n" + Files.readString(server.key()) + Files.readString(server.certificate()));

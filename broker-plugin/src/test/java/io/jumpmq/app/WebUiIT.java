@@ -27,11 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The web pages in a real Chromium, each scenario against a broker of its own. In all of them nothing may appear on the
- * browser's console and no request may go to another host. Screenshots are left in {@code target/screenshots}.
+ * Tests the web pages in a real Chromium, each scenario against its own broker. A scenario fails if the browser's
+ * console shows an error or warning, or a request goes to another host. Screenshots are saved in {@code
+ * target/screenshots}.
  *
- * <p>Needs Node.js, playwright-core and Chromium; where they are missing it is skipped, unless {@code
- * -Dclients.required=true}: then it fails.
+ * <p>The tests need Node.js, playwright-core and Chromium. Without them they are skipped, or fail with {@code
+ * -Dclients.required=true}.
  */
 @Tag("slow")
 class WebUiIT {
@@ -46,7 +47,7 @@ class WebUiIT {
     @TempDir
     private Path folder = Path.of("");
 
-    /** Skips what cannot be run here, or fails if it has to be. */
+    /** Skips the test if its tools are missing, or fails it if clients are required. */
     @BeforeEach
     void need() throws Exception {
         boolean there = Files.isExecutable(CHROMIUM)
@@ -57,7 +58,7 @@ class WebUiIT {
                 "not installed: Node.js, Chromium or playwright-core");
     }
 
-    /** Runs Node.js to its end: its exit value, or -1 when there is none. */
+    /** Runs Node.js, and returns its exit code, or -1 if it cannot start or times out. */
     private int node(String... arguments) throws InterruptedException {
         List<String> command = new ArrayList<>(List.of("node"));
         command.addAll(List.of(arguments));
@@ -96,7 +97,7 @@ class WebUiIT {
     }
 
     @Test
-    void refusesTheWrongPasswordAndForgetsTheRightOne() throws Exception {
+    void refusesAWrongPasswordAndForgetsTheCredentialsAtLogout() throws Exception {
         play("login");
     }
 
@@ -111,7 +112,7 @@ class WebUiIT {
     }
 
     @Test
-    void showsWhatIsDownWhenANodeIs() throws Exception {
+    void showsTheQueuesAndKeysThatAreDownWithANode() throws Exception {
         List<JumpMq> nodes = EmbeddedCluster.start(
                 3,
                 folder,
@@ -157,7 +158,7 @@ class WebUiIT {
     }
 
     @Test
-    void keepsWeightsAndWhatTheyMoveInSightTogether() throws Exception {
+    void keepsTheEditedWeightAndItsPreviewVisibleTogether() throws Exception {
         play("crowded");
     }
 
@@ -167,7 +168,7 @@ class WebUiIT {
     }
 
     @Test
-    void tellsWhatClientsCallThemselves() throws Exception {
+    void showsTheConnectionNamesOfClients() throws Exception {
         try (JumpMq broker =
                 JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
             ConnectionFactory factory = new ConnectionFactory();
@@ -265,7 +266,7 @@ class WebUiIT {
     }
 
     @Test
-    void tellsAlarmsOnEveryPageAndWhatANodeTakes() throws Exception {
+    void showsAlarmsOnEveryPageAndANodesMemorySettingsAndLog() throws Exception {
         Settings settings =
                 new Settings.Builder().set("", "default_pass", "secret").build();
         try (JumpMq broker = JumpMq.builder()
@@ -280,22 +281,22 @@ class WebUiIT {
     }
 
     @Test
-    void chartsKnowWhatWasBeforeThePageWasOpened() throws Exception {
+    void chartsIncludeTheTimeBeforeThePageWasOpened() throws Exception {
         play("history");
     }
 
     @Test
-    void listsHaveTheColumnsThatOneWantsAndTheirTotals() throws Exception {
+    void listsShowTheChosenColumnsWithTotals() throws Exception {
         play("columns");
     }
 
     @Test
-    void noticesLeave() throws Exception {
+    void noticesDisappearAfterAWhile() throws Exception {
         play("notices");
     }
 
     @Test
-    void namesStayText() throws Exception {
+    void htmlInNamesIsShownAsText() throws Exception {
         play("hostile");
     }
 
@@ -343,12 +344,12 @@ class WebUiIT {
     }
 
     @Test
-    void keepsUpToDateWhileItIsLookedAt() throws Exception {
+    void refreshesWhileThePageIsVisibleAndRefreshingIsOn() throws Exception {
         play("refresh");
     }
 
     @Test
-    void isUsedWithTheKeyboardAlone() throws Exception {
+    void worksWithTheKeyboardAlone() throws Exception {
         play("keyboard");
     }
 }

@@ -10,7 +10,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Alarms are told with what is measured and what is allowed, to everybody who may ask. */
+/** The API reports each alarm with its value and its limit, to every management user. */
 class AlarmsTest {
     private static final long MEMORY = 100_000;
     private static final long MORE_THAN_ANY_DISK = 1L << 60;
@@ -36,7 +36,7 @@ class AlarmsTest {
     }
 
     @Test
-    void ofMemoryWithTheWatermark() {
+    void aMemoryAlarmIsReportedWithTheWatermark() {
         try (JumpMq broker = builder().start()) {
             Api api = Api.of(broker);
             api.put("users/looker", "{\"password\":\"x\",\"tags\":\"management\"}")
@@ -62,7 +62,7 @@ class AlarmsTest {
     }
 
     @Test
-    void ofTheDisk() {
+    void aDiskAlarmIsReportedWithItsLimit() {
         StoreSettings usual = StoreSettings.DEFAULT;
         StoreSettings noRoom = new StoreSettings(
                 usual.segmentBytes(),

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Whatever is sent, the answer is a 4xx with a reason, or the thing was fine; never a 5xx, never a hang, never a change. */
+/** Random requests either succeed, or get a 4xx with a reason and change nothing. None may cause a 5xx or a hang. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ApiFuzzTest {
     private static final long SEED = 20_261_121;
@@ -155,7 +155,7 @@ class ApiFuzzTest {
         api.put("exchanges/%2f/ring", "{\"type\":\"x-consistent-hash\",\"durable\":true}")
                 .expect(201);
         api.post("bindings/%2f/e/ring/q/q", "{\"routing_key\":\"1\"}").expect(201);
-        // So that what is refused has something to lift by mistake.
+        // A limit and a policy that a refused request could remove by mistake.
         api.put("vhost-limits/%2f/max-queues", "{\"value\":1000}").expect(204);
         api.put("policies/%2f/p", "{\"pattern\":\"^q\",\"definition\":{\"max-length\":1000}}")
                 .expect(201);
@@ -167,13 +167,13 @@ class ApiFuzzTest {
     }
 
     @Test
-    void garbageGetsAReason() {
+    void randomRequestsSucceedOrAreRefusedWithAReason() {
         fuzz(2_000);
     }
 
     @Test
     @Tag("long")
-    void muchGarbageGetsAReason() {
+    void manyRandomRequestsSucceedOrAreRefusedWithAReason() {
         fuzz(50_000);
     }
 
@@ -183,7 +183,7 @@ class ApiFuzzTest {
         for (int i = 0; i < requests; i++) {
             String method = pick(random, List.of("GET", "PUT", "POST", "DELETE", "PATCH", "HEAD"));
             if (method.equals("DELETE") && random.nextInt(4) > 0) {
-                method = "PUT"; // Deleting what is there succeeds; it is done seldom, lest nothing be left to break.
+                method = "PUT"; // Deletions succeed, so keep them rare, or no objects would be left to test.
             }
             String path = path(random);
             byte[] body = method.equals("GET") || method.equals("HEAD") ? new byte[0] : body(random);
@@ -193,7 +193,7 @@ class ApiFuzzTest {
             try {
                 answer = api.send(method, path, body);
             } catch (IllegalArgumentException e) {
-                continue; // This client does not even send such a URL; others are sent below.
+                continue; // The client refuses to send such a URL; the next test sends some.
             }
             assertThat(answer.status()).as(what).isBetween(200, 499);
             if (answer.status() >= 400 && !answer.text().isEmpty()) {
@@ -267,7 +267,7 @@ class ApiFuzzTest {
         return text.append('}').toString();
     }
 
-    /** What an HTTP client would not send. */
+    /** Sends raw requests that an HTTP client library would refuse to send. */
     @Test
     void brokenRequestsAreAnsweredOrCutOff() throws IOException {
         String login =
@@ -317,7 +317,7 @@ class ApiFuzzTest {
     }
 
     @Test
-    void aBrowserIsNotAskedWhenAPageDoesTheAsking() {
+    void aFailedLoginFromAScriptDoesNotOpenTheBrowsersLoginDialog() {
         assertThat(api.as("guest", "wrong").get("overview").header("www-authenticate"))
                 .isNotNull();
         assertThat(api.as("guest", "wrong")

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** The log tells what happened, to whom it may concern, and keeps secrets to itself. */
+/** The log records changes and events, and contains no secrets. */
 class AuditTest {
     private static final String SECRET = "hunter2-and-more";
 
@@ -88,13 +88,13 @@ class AuditTest {
                 .toList();
     }
 
-    /** What the log has told of the last request. */
+    /** The last line of the audit log. */
     private String lastAudited() {
         List<String> all = audited();
         return all.isEmpty() ? "" : all.get(all.size() - 1);
     }
 
-    /** Method, space, template: all that the API knows that changes something. */
+    /** All routes that may change something, each as its method, a space and its path template. */
     private static List<String> changingRequests() throws Exception {
         MemoryBudget memory = new MemoryBudget(1 << 20, 1 << 20, () -> {});
         EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), failure -> {});
@@ -162,7 +162,7 @@ class AuditTest {
     }
 
     @Test
-    void questionsLeaveNone() {
+    void readOnlyRequestsAreNotLogged() {
         api.get("users").expect(200);
         api.get("users/nobody").expect(404);
         api.post("rings/%2f/nobody/preview", "{}");
@@ -170,7 +170,7 @@ class AuditTest {
     }
 
     @Test
-    void itSaysWhatWasDoneAndWhatWasRefused() {
+    void aLineHasTheRequestAndItsOutcome() {
         api.put("users/bob", "{\"password\":\"" + SECRET + "\",\"tags\":\"management\"}")
                 .expect(201);
         assertThat(lastAudited())
@@ -195,7 +195,7 @@ class AuditTest {
     }
 
     @Test
-    void secretsAreNeverTold() {
+    void secretsAreNeverLogged() {
         api.put("users/bob", "{\"password\":\"" + SECRET + "\",\"tags\":\"\"}").expect(201);
         api.put("users/bob", "{\"password\":\"" + SECRET + "\"}").expect(400);
         api.put("users/bob", "{\"password\": " + SECRET + "}").expect(400);
@@ -227,7 +227,7 @@ class AuditTest {
     }
 
     @Test
-    void whatClientsTakeAwayIsTold() throws Exception {
+    void purgesAndDeletionsOverAmqpAreLogged() throws Exception {
         try (Connection connection = connect("guest", "guest")) {
             Channel channel = connection.createChannel();
             channel.exchangeDeclare("x", "direct", true);
@@ -248,7 +248,7 @@ class AuditTest {
     }
 
     @Test
-    void connectionsComeAndGo() throws Exception {
+    void aClosedConnectionIsLoggedWithItsReason() throws Exception {
         connect("guest", "guest").close();
         awaitLine("user 'guest' closed: client closed the connection");
         connect("guest", "guest").abort();
@@ -263,7 +263,7 @@ class AuditTest {
     }
 
     @Test
-    void alarmsBeginAndEnd() throws Exception {
+    void theStartAndEndOfAnAlarmAreLogged() throws Exception {
         try (Connection connection = connect("guest", "guest")) {
             Channel channel = connection.createChannel();
             channel.queueDeclare("q", false, false, false, null);
@@ -278,7 +278,7 @@ class AuditTest {
     }
 
     @Test
-    void aNodeStartsAndStops() {
+    void theStartAndStopOfANodeAreLogged() {
         assertThat(lines)
                 .anyMatch(
                         line -> line.matches(
@@ -290,7 +290,7 @@ class AuditTest {
                 .isEqualTo("jumpmq.server The node has stopped");
     }
 
-    /** Nobody asks for anything: only which paths there are. */
+    /** A stub: the test only lists the routes, and calls none of them. */
     private static final class NoControl implements Control {
         @Override
         public Map<String, String> settings() {

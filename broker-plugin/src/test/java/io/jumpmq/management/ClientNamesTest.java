@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What clients call themselves is told wherever their addresses are, which RabbitMQ does in the list of connections only. */
+/** A client's connection name appears wherever its address does. RabbitMQ shows it only in the list of connections. */
 class ClientNamesTest {
     private static final String NAME = "order-service";
 
@@ -58,7 +58,7 @@ class ClientNamesTest {
     }
 
     @Test
-    void everyListTellsThemAndIsSearchedByThem() throws Exception {
+    void everyListShowsConnectionNamesAndIsFilteredByThem() throws Exception {
         try (Connection named = connect(NAME, "guest");
                 Connection other = connect("billing", "guest")) {
             for (Connection connection : List.of(named, other)) {
@@ -77,7 +77,7 @@ class ClientNamesTest {
                 assertThat(found(resource, "use_regex=true&name=%5Eorder-.*ice%24", "user_provided_name"))
                         .as(resource)
                         .containsExactly(NAME);
-                // By what they are found by as well.
+                // The filter still matches an item's own name, such as a consumer tag.
                 assertThat(found(resource, "name=tag-order", "user_provided_name"))
                         .as(resource)
                         .hasSize(resource.startsWith("consumers") ? 1 : 0);
@@ -87,7 +87,7 @@ class ClientNamesTest {
     }
 
     @Test
-    void soDoesTheLogInOneLine() throws Exception {
+    void theLogShowsAConnectionNameShortenedAndOnOneLine() throws Exception {
         assertThatThrownBy(() -> connect("a\r\nforged" + "x".repeat(500), "wrong"))
                 .isInstanceOf(AuthenticationFailureException.class);
         connect(NAME, "guest").close();

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes in this process, each with a client and a queue (at0, at1, at2), as operators see and treat them. */
+/** Operators' views and commands on three nodes in this process. Each node has a client and a queue (at0, at1, at2). */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("slow")
 class ClusterOperationsTest {
@@ -177,7 +177,7 @@ class ClusterOperationsTest {
     }
 
     @Test
-    void channelsAndRatesAreThoseOfAllNodes() throws Exception {
+    void channelListsAndRatesCoverAllNodes() throws Exception {
         await().untilAsserted(() -> assertThat(get(0, "channels"))
                 .extracting(channel -> channel.path("node").asText())
                 .containsExactlyInAnyOrder("n1", "n2", "n3"));
@@ -197,7 +197,7 @@ class ClusterOperationsTest {
     }
 
     @Test
-    void aDiskAlarmBlocksThoseWhoPublishToThatNodeAndIsKnownEverywhere() throws Exception {
+    void aDiskAlarmBlocksPublishersToThatNodeAndIsReportedByAllNodes() throws Exception {
         CompletableFuture<String> blocked = new CompletableFuture<>();
         channels.get(0).getConnection().addBlockedListener(blocked::complete, () -> {});
         assertThat(ctl(2, "set_disk_free_limit 1000TB").code()).isZero();
@@ -248,8 +248,8 @@ class ClusterOperationsTest {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE) // The node does not come back.
-    void withANodeItsQueuesAreDownAndTheOthersAreCritical() throws Exception {
+    @Order(Integer.MAX_VALUE) // Last, since the node stays down.
+    void whenANodeStopsItsQueuesAreDownAndTheOtherNodesAreQuorumCritical() throws Exception {
         assertThat(get(0, "nodes/n1").path("cluster_links"))
                 .hasSize(2)
                 .allMatch(link -> link.at("/unreceived/bytes").isNumber()

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Pages of other origins may do what they were allowed to, and no more. */
+/** Pages of other origins may do only what the CORS settings allow. */
 class CorsTest {
     private static final String DASHBOARD = "https://dashboard.example";
     private static final String GUEST = RawClient.login("guest", "guest");
@@ -69,7 +69,7 @@ class CorsTest {
     }
 
     @Test
-    void aBrowserAsksFirst() throws Exception {
+    void aPreflightRequestIsAnsweredWithoutALogin() throws Exception {
         try (JumpMq broker = broker(DASHBOARD)) {
             Answer told = ask(
                     broker,
@@ -87,7 +87,7 @@ class CorsTest {
     }
 
     @Test
-    void otherOriginsMayNothing() throws Exception {
+    void unlistedOriginsGetNoAccess() throws Exception {
         try (JumpMq broker = broker(DASHBOARD)) {
             for (String origin : new String[] {
                 "https://evil.example", "null", "*", "http://dashboard.example", DASHBOARD + ".evil.example"

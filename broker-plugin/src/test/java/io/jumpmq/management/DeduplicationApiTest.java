@@ -104,7 +104,9 @@ class DeduplicationApiTest {
     void aStartFollowsOnlyTheLastPolicyInTheJournal() throws Exception {
         setPolicy("{\"max-length\": 1, \"message-ttl\": 0}");
         channel.queueDeclare("q", true, false, false, null);
-        for (int i = 0; i < 300; i++) { // A queue that starts early runs while these are replayed.
+        for (int i = 0;
+                i < 300;
+                i++) { // If the queue started too early, it would run while these changes are replayed.
             channel.queueDeclareNoWait("other" + i, true, false, false, null);
         }
         channel.queueDeclarePassive("other299");
@@ -195,7 +197,7 @@ class DeduplicationApiTest {
         assertThat(channel.messageCount("q")).as("with the holder's copy").isEqualTo(4);
     }
 
-    /** All have the same message id. */
+    /** Publishes a message with these headers. All messages have the same message id. */
     private void publish(String queue, Map<String, Object> headers) throws Exception {
         AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
                 .messageId("same")
@@ -217,7 +219,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void anInvalidWindowIsRefusedAndThePluginsArgumentNamesThisOne() throws Exception {
+    void anInvalidWindowIsRefusedAndTheRabbitMqPluginsArgumentPointsToOurs() throws Exception {
         for (Object window : List.of(0, -1, "soon", 1.5, true, Long.MAX_VALUE)) {
             Map<String, Object> arguments = Map.of("x-deduplication-window", window);
             assertThatThrownBy(() -> connection.createChannel().queueDeclare("q", true, false, false, arguments))

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Definitions go out and come back; with {@code -Dmanagement.uri} through a real RabbitMQ as well. */
+/** Exports and imports definitions. With {@code -Dmanagement.uri}, they also pass through a real RabbitMQ. */
 class DefinitionsTest {
     private JumpMq broker;
     private Api api;
@@ -37,7 +37,7 @@ class DefinitionsTest {
         broker.close();
     }
 
-    /** One of everything. */
+    /** Creates objects of every kind. */
     private static void fill(Api api, String vhost) {
         String v = Api.encoded(vhost);
         api.put("vhosts/" + v, "{\"description\":\"to be moved\",\"tags\":\"a\"}")
@@ -73,7 +73,9 @@ class DefinitionsTest {
         api.put("vhost-limits/" + v + "/max-connections", "{\"value\":50}").expect(204);
     }
 
-    /** What has to be the same everywhere, of one virtual host and the user, in an order of its own. */
+    /**
+     * The definitions of one virtual host and the test's user, sorted and reduced to what all brokers must agree on.
+     */
     private static Map<String, List<String>> essence(JsonNode definitions, String vhost) {
         Map<String, List<String>> essence = new TreeMap<>();
         for (String section : List.of(
@@ -86,7 +88,7 @@ class DefinitionsTest {
                 if (mine && !element.path("user").asText().equals("guest")) {
                     Map<String, JsonNode> fields = new TreeMap<>();
                     element.properties().forEach(field -> fields.put(field.getKey(), field.getValue()));
-                    // Only one side, or one version, knows these.
+                    // Only one of the brokers, or only some versions, export these fields.
                     fields.keySet()
                             .removeAll(List.of("limits", "metadata", "description", "tags", "default_queue_type"));
                     elements.add(new TreeMap<>(sorted(fields)).toString());
@@ -113,9 +115,9 @@ class DefinitionsTest {
     }
 
     @Test
-    void everythingComesBack() throws Exception {
+    void anImportOfAnExportRestoresEverything() throws Exception {
         fill(api, "moving");
-        // A history that the bindings alone would not tell.
+        // Give the ring a bucket order that its bindings alone would not reproduce.
         api.post("bindings/moving/e/orders/q/m3", "{\"routing_key\":\"4\"}").expect(201);
         api.delete("bindings/moving/e/orders/q/m1/1").expect(204);
         api.post("bindings/moving/e/orders/q/m1", "{\"routing_key\":\"3\"}").expect(201);
@@ -139,9 +141,9 @@ class DefinitionsTest {
         }
     }
 
-    /** There and back again: RabbitMQ → JumpMQ → RabbitMQ. */
+    /** Imports RabbitMQ's export into JumpMQ, and JumpMQ's export back into RabbitMQ. */
     @Test
-    void aRealRabbitMqLosesNothing() {
+    void aRoundTripThroughRabbitMqLosesNothing() {
         Api rabbit = Api.isRabbitMq() ? Api.asGuest() : api;
         String vhost = Api.unique("moving");
         rabbit.delete("users/mover");
@@ -196,7 +198,7 @@ class DefinitionsTest {
     }
 
     @Test
-    void aRingThatOthersHaveJoinedIsNotOverwritten() {
+    void aRingWithNewerBindingsIsNotOverwritten() {
         fill(api, "moving");
         String file = api.get("definitions").expect(200).text();
         api.post("bindings/moving/e/orders/q/m3", "{\"routing_key\":\"4\"}").expect(201);
@@ -223,7 +225,7 @@ class DefinitionsTest {
     }
 
     @Test
-    void exclusiveQueuesAreNobodyElsesBusiness() throws Exception {
+    void exclusiveQueuesAreNotExported() throws Exception {
         fill(api, "moving");
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
@@ -256,7 +258,7 @@ class DefinitionsTest {
     }
 
     @Test
-    void whereDefinitionsAreNoJsonIsTold() {
+    void invalidJsonIsReportedWithItsLineAndColumn() {
         assertThatThrownBy(() -> other("{\n  \"queues\": [],\n}").start()).hasMessageContaining("line 3, column ");
     }
 

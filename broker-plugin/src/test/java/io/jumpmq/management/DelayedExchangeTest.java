@@ -154,7 +154,7 @@ class DelayedExchangeTest {
     }
 
     @Test
-    void transactionsDeadLettersAndOtherExchangesFeedIt() throws Exception {
+    void messagesFromTransactionsDeadLetteringAndOtherExchangesAreDelayed() throws Exception {
         declare("later", "fanout");
         declare("second", "fanout");
         channel.exchangeBind("later", "amq.direct", "k");

@@ -102,7 +102,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void aWeightCanGoBelowTheOthersDefault() throws Exception {
+    void aMembersWeightCanBeSetBelowTheDefaultWeight() throws Exception {
         scene.join("fast", 1);
         scene.join("slow", 1);
         awaitColumn("buckets", "8", "8");
@@ -129,7 +129,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void aPreviewEqualsTheJoinWhoseHandOversThenWait() throws Exception {
+    void aPreviewMatchesTheRealJoinAndItsHandOversAreListed() throws Exception {
         scene.join("first", 1);
         scene.publish(1, KEYS);
         awaitColumn("messages_unacknowledged", "16");
@@ -213,7 +213,7 @@ class ElasticApiTest {
             set QUEUE a=1 --unset a        | 2 | both a weight and --unset
             set QUEUE amq.member-1=2       | 3 | anonymous member
             """)
-    void theCommandsExitAsTheRingsDo(String line, int code, String error) {
+    void theCommandsUseTheExitCodesOfTheRingCommands(String line, int code, String error) {
         assertThat(run(code, line).err()).contains(error).hasLineCount(1);
     }
 
@@ -243,7 +243,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void lookingNeedsTheVirtualHostAndSettingNeedsReadAndWrite() {
+    void viewingNeedsAccessToTheVirtualHostAndSettingNeedsReadAndWritePermission() {
         String name = Api.unique("user");
         Api user = api.as(name, "p");
         String weights = "{\"weights\":{\"a\":2}}";

@@ -39,7 +39,7 @@ public final class ElasticScene implements AutoCloseable {
         return channel;
     }
 
-    /** Publishes so many messages with each key; a null key leaves the header out. */
+    /** Publishes {@code count} messages with each key; a null key leaves the header out. */
     public void publish(int count, String... keys) throws Exception {
         for (String key : keys) {
             AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()

@@ -140,7 +140,7 @@ class ElasticTypeApiTest {
     }
 
     @Test
-    void aVirtualHostsDefaultAndAnImportedTypeGiveIt() {
+    void aQueueGetsTheTypeFromItsVirtualHostsDefaultOrFromAnImport() {
         ctl("add_vhost " + name + " --default-queue-type elastic");
         put("queues/" + name + "/by-default", "{'durable': true}");
         put("queues/" + name + "/transient", "{'auto_delete': true}");

@@ -28,8 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every field of RabbitMQ's answers is in ours, with its type, or {@code fields.txt} says why not; and we have no others,
- * but for those that are listed. With {@code -Dmanagement.uri} and {@code -Dbroker.uri} the list itself is tested.
+ * JumpMQ's responses have every field of RabbitMQ's with the same type, unless {@code fields.txt} says why not. They
+ * have no further fields except those listed there. With {@code -Dmanagement.uri} and {@code -Dbroker.uri}, the list
+ * itself is checked against RabbitMQ.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FieldsTest {
@@ -41,12 +42,12 @@ class FieldsTest {
     private Connection connection;
 
     /**
-     * What an answer looks like.
+     * The expected fields of one response.
      *
-     * @param types allowed, by the field's path
-     * @param notHere what only RabbitMQ has
-     * @param onlyHere what only we have
-     * @param removed those of {@code types} that RabbitMQ no longer has
+     * @param types the allowed types, by the field's path
+     * @param notHere the fields that only RabbitMQ has
+     * @param onlyHere the fields that only JumpMQ has
+     * @param removed the fields in {@code types} that current RabbitMQ versions lack
      */
     record Section(
             String resource,
@@ -105,7 +106,7 @@ class FieldsTest {
     }
 
     private static Section section(String block) {
-        // A line that is indented further goes on with the one before.
+        // A line that is indented further continues the previous one.
         String[] lines = block.replaceAll("\n {4}", " ").split("\n", -1);
         Section section =
                 new Section(lines[0], new TreeMap<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
@@ -199,7 +200,7 @@ class FieldsTest {
     @ParameterizedTest
     @MethodSource("sections")
     void fieldsAreThoseOfRabbitMq(Section section) {
-        // RabbitMQ collects its figures every five seconds.
+        // RabbitMQ collects its statistics every five seconds.
         Awaitility.await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> compare(section));
     }
 

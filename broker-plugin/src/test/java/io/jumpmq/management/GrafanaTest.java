@@ -13,7 +13,7 @@ class GrafanaTest {
     private static final Path FOLDER = Path.of("src", "main", "grafana");
 
     @Test
-    void theAlertOnDropsLeavesOutExactlyTheReasonsThatAreNoFaults() throws Exception {
+    void theAlertOnDropsExcludesExactlyTheReasonsThatAreNotFaults() throws Exception {
         String chosen = Arrays.stream(DropReason.values())
                 .filter(reason -> !reason.isFault())
                 .map(DropReason::label)

@@ -108,7 +108,7 @@ class IgnoredSettingsTest {
     }
 
     @Test
-    void aPolicyReportsKeysThatFitNoneOfItsObjects() {
+    void aPolicyReportsKeysThatApplyToNoneOfItsObjects() {
         put("policies", name, "{'pattern': '^none$', 'apply-to': 'exchanges', 'definition': {'expires': 9}}")
                 .expect(201);
 
@@ -131,7 +131,7 @@ class IgnoredSettingsTest {
     }
 
     @Test
-    void manyQueuesWithOneArgumentHideNoOther() {
+    void warningsAboutOneArgumentDoNotSuppressThoseAboutAnother() {
         for (int i = 0; i < 12; i++) {
             put("queues", name + "-" + i, "{'arguments': {'x-frequent': 1}}").expect(201);
         }

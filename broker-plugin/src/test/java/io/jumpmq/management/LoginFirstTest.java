@@ -9,7 +9,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The head of a request decides who asks and who may; until then nothing is said, and no byte of a body is waited for. */
+/**
+ * A request's headers decide authentication and authorization. Before that, the server reveals nothing and does not
+ * wait for a body.
+ */
 class LoginFirstTest {
     private static final String GUEST = RawClient.login("guest", "guest");
     private static final String PLAIN = RawClient.login("plain", "secret");
@@ -45,7 +48,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void whoIsNobodyLearnsNothing() throws IOException {
+    void everyRequestWithoutAValidLoginGets401() throws IOException {
         for (String line : List.of(
                 "GET /api/overview",
                 "GET /api/health/checks/alarms",
@@ -72,7 +75,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void whatIsNoHttpIsRefusedWhoeverSendsIt() throws IOException {
+    void aMalformedUrlGets400WithOrWithoutALogin() throws IOException {
         for (String login : List.of("", GUEST)) {
             assertThat(status(head("GET /api/queues/%zz", login) + "\r\n")).isEqualTo(400);
         }
@@ -95,7 +98,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void aBodyIsNotWaitedForWhereItIsOfNoUse() throws IOException {
+    void aBodyIsNotWaitedForIfTheRequestWillBeRefused() throws IOException {
         String body = "Content-Length: 1000\r\n\r\n";
         assertThat(status(head("PUT /api/queues/none/q", GUEST + body))).isEqualTo(404);
         assertThat(status(head("PUT /api/nonsense", GUEST + body))).isEqualTo(404);
@@ -107,7 +110,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void aBodyThatIsTooLargeIsRefusedBeforeOrWhenItIs() throws IOException {
+    void anOversizedBodyIsRefusedByItsContentLengthOrOnceItExceedsTheLimit() throws IOException {
         assertThat(status(head("PUT /api/queues/%2f/q", GUEST + "Content-Length: 1048577\r\n\r\n")))
                 .isEqualTo(413);
         assertThat(status(head("POST /api/definitions", GUEST + "Content-Length: 99999999999\r\n\r\n")))
@@ -123,7 +126,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void clientsThatAskFirstAreTold() throws IOException {
+    void expectContinueIsAnsweredWith100OrWithTheRefusal() throws IOException {
         String announced = "Content-Length: 2\r\nExpect: 100-continue\r\n\r\n";
         try (RawClient client = new RawClient(broker.managementPort())) {
             client.send(head("PUT /api/queues/%2f/asked", GUEST + announced));
@@ -139,7 +142,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void aRefusedRequestDoesNotBecomeTheNext() throws IOException {
+    void theBodyOfARefusedRequestIsNotParsedAsTheNextRequest() throws IOException {
         String smuggled = head("DELETE /api/queues/%2f/kept", GUEST) + "\r\n";
         Api.of(broker).put("queues/%2f/kept", "{}").expect(201);
         try (RawClient client = new RawClient(broker.managementPort())) {
@@ -174,7 +177,7 @@ class LoginFirstTest {
     }
 
     @Test
-    void aHeadHasALimit() throws IOException {
+    void oversizedUrlsAndHeadersAreRefused() throws IOException {
         assertThat(status(head("GET /api/" + "x".repeat(25_000), GUEST) + "\r\n"))
                 .isIn(400, -1);
         assertThat(status(head("GET /api/overview", GUEST + "X: " + "y".repeat(25_000) + "\r\n") + "\r\n"))

@@ -73,14 +73,14 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
-    void virtualHostsComeAndGo() {
+    void virtualHostsAreCreatedUpdatedAndDeleted() {
         String vhost = Api.unique("v");
         made.add("vhosts/" + vhost);
         api.put("vhosts/" + vhost, "{\"description\":\"for a test\",\"tags\":\"a,b\"}")
                 .expect(201);
         api.put("vhosts/" + vhost, "").expect(204);
         JsonNode document = api.get("vhosts/" + vhost).expect(200).json();
-        // RabbitMQ clears both with the second request.
+        // RabbitMQ clears the description and the tags with the second request.
         assertThat(document.path("description").asText()).isEqualTo(expected("for a test", ""));
         assertThat(document.path("tags").path(0).asText()).isEqualTo(expected("a", ""));
         api.put("queues/" + vhost + "/q", "{}").expect(201);
@@ -98,7 +98,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
-    void usersKeepTheirHashes() {
+    void usersKeepTheirPasswordHashes() {
         String user = user("monitoring");
         JsonNode document = api.get("users/" + user).expect(200).json();
         assertThat(document.path("hashing_algorithm").asText()).isEqualTo("rabbit_password_hashing_sha256");
@@ -120,7 +120,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
-    void permissionsAreListedFromAllSides() {
+    void permissionsAreListedByUserAndByVirtualHost() {
         String user = user("management");
         String body = "{\"configure\":\"^a\",\"write\":\"^b\",\"read\":\"^c\"}";
         api.put("permissions/%2f/" + user, body).expect(201);
@@ -138,7 +138,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
-    void usersAreDeletedTogetherOnlyIfAllAreThere() {
+    void aBulkDeletionOfUsersFailsUnlessAllExist() {
         String user = user("management");
         api.post("users/bulk-delete", "{\"users\":[\"" + user + "\",\"" + Api.unique("none") + "\"]}")
                 .expect(expected(400, 204));
@@ -147,7 +147,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
-    void topicPermissionsAndLimitsOfUsersComeAndGo() {
+    void topicPermissionsAndUserLimitsAreSetAndCleared() {
         String name = user("management");
         String topics = "topic-permissions/%2f/" + name;
         api.put("permissions/%2f/" + name, "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}")

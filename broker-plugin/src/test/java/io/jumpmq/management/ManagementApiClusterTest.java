@@ -55,7 +55,7 @@ class ManagementApiClusterTest extends ManagementApiScenario {
     }
 
     @Test
-    void featureFlagsTellWhatThereIs() {
+    void featureFlagsListTheSupportedFeatures() {
         JsonNode flags = api.get("feature-flags").expect(200).json();
         assertThat(fields(flags.get(0))).contains("name", "desc", "doc_url", "state", "stability", "provided_by");
         assertThat(flags.findValuesAsText("name")).contains("quorum_queue", "user_limits", "implicit_default_bindings");
@@ -74,7 +74,7 @@ class ManagementApiClusterTest extends ManagementApiScenario {
     }
 
     @Test
-    void theApiAndTheToolsHavePages() throws Exception {
+    void theApiReferenceAndTheToolsPageAreServed() throws Exception {
         for (String path : List.of("/api", "/api/", "/cli", "/cli/")) {
             Api.Answer moved = api.page(path);
             assertThat(moved.status()).as(path).isEqualTo(301);
@@ -88,7 +88,7 @@ class ManagementApiClusterTest extends ManagementApiScenario {
     }
 
     @Test
-    void probesGetTheirAnswers() {
+    void healthChecksRespond() {
         for (String check : List.of(
                 "alarms", "local-alarms", "virtual-hosts", "node-is-quorum-critical", "protocol-listener/amqp")) {
             assertThat(api.get("health/checks/" + check)
@@ -115,7 +115,7 @@ class ManagementApiClusterTest extends ManagementApiScenario {
     }
 
     @Test
-    void smallResourcesAnswer() {
+    void minorRoutesRespond() {
         for (String path : List.of(
                 "cluster-name",
                 "extensions",

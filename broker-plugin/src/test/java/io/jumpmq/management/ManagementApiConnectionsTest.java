@@ -82,7 +82,7 @@ class ManagementApiConnectionsTest extends ManagementApiScenario {
     }
 
     @Test
-    void aConnectionIsToldWhyItWasClosed() throws Exception {
+    void aClientReceivesTheReasonWhyItsConnectionWasClosed() throws Exception {
         assertThat(goodbyeTo("because of me")).contains("CONNECTION_FORCED - because of me,");
         assertThat(goodbyeTo("x".repeat(300))).contains("CONNECTION_FORCED - xxx", "xxx...");
     }

@@ -20,7 +20,7 @@ class ManagementApiMessagesTest extends ManagementApiScenario {
     private static final String DIRECT = "exchanges/%2f/amq.direct";
 
     @Test
-    void whatAFullQueueRefusesIsNotCalledRouted() {
+    void aPublishThatAFullQueueRejectsGets400() {
         String queue = queueWith("{\"arguments\":{\"x-max-length\":0,\"x-overflow\":\"reject-publish\"}}");
 
         api.post(
@@ -31,7 +31,7 @@ class ManagementApiMessagesTest extends ManagementApiScenario {
     }
 
     @Test
-    void whatIsPublishedCanBeFetched() {
+    void aPublishedMessageCanBeFetched() {
         String queue = queue();
         assertThat(publish("amq.default", queue, "grüße").path("routed").asBoolean())
                 .isTrue();
@@ -63,7 +63,7 @@ class ManagementApiMessagesTest extends ManagementApiScenario {
     }
 
     @Test
-    void bytesThatAreNoTextComeAsBase64AndCutIfWanted() {
+    void aBinaryPayloadIsReturnedAsBase64AndTruncatedOnRequest() {
         String queue = queue();
         api.post(
                         "exchanges/%2f/amq.default/publish",
@@ -108,7 +108,7 @@ class ManagementApiMessagesTest extends ManagementApiScenario {
     }
 
     @Test
-    void aBodyThatIsNothingIsAnEmptyOne() {
+    void aMissingNullOrUndefinedBodyCountsAsAnEmptyObject() {
         for (String nothing : List.of("", "null", "undefined")) {
             String vhost = Api.unique("v");
             made.add("vhosts/" + vhost);
@@ -125,7 +125,7 @@ class ManagementApiMessagesTest extends ManagementApiScenario {
     }
 
     @Test
-    void theFirehoseTellsWhatIsPublishedAndDelivered() throws Exception {
+    void theFirehoseTracesPublishesAndDeliveries() throws Exception {
         String queue = queue();
         String firehose = queue();
         api.post("bindings/%2f/e/amq.rabbitmq.trace/q/" + firehose, "{\"routing_key\":\"#\"}")

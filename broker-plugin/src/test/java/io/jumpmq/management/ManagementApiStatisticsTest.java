@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The statistics that dashboards read. */
-@SuppressWarnings("JavaUtilDate") // Proton has no other timestamps.
+@SuppressWarnings("JavaUtilDate") // The client's timestamps are Dates.
 class ManagementApiStatisticsTest extends ManagementApiScenario {
     @Test
     void theOverviewHasWhatDashboardsRead() {
@@ -43,7 +43,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
                 .containsExactlyInAnyOrder("channels", "connections", "consumers", "exchanges", "queues");
         assertThat(overview.path("listeners").findValuesAsText("protocol")).contains("amqp", "http");
         queue();
-        // RabbitMQ has none before its first sample.
+        // RabbitMQ has no churn rates before its first sample.
         Awaitility.await()
                 .untilAsserted(
                         () -> assertThat(fields(api.get("overview").json().path("churn_rates")))
@@ -76,7 +76,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
                         "exchange_types",
                         "auth_mechanisms");
         assertThat(node.path("running").asBoolean()).isTrue();
-        // Here it is what messages take, which is nothing in an idle node; RabbitMQ counts all of its process.
+        // JumpMQ reports the memory of messages, which is 0 on an idle node; RabbitMQ reports its whole process.
         assertThat(node.path("mem_used").asLong())
                 .isBetween(Api.isRabbitMq() ? 1L : 0L, node.path("mem_limit").asLong());
         assertThat(api.get("nodes/nobody@nowhere").status()).isEqualTo(404);
@@ -149,12 +149,12 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
     }
 
     @Test
-    void theNodeTellsWhatItTakesAndHasTaken() throws Exception {
+    void aNodeReportsItsResourceUseWithSamples() throws Exception {
         String name =
                 Api.encoded(api.get("overview").expect(200).json().path("node").asText());
         String queue = queue();
         try (Connection connection = Api.connect("management test")) {
-            connection.createChannel().basicPublish("", queue, null, new byte[1 << 20]); // Else it may take nothing.
+            connection.createChannel().basicPublish("", queue, null, new byte[1 << 20]); // Otherwise mem_used may be 0.
         }
         Awaitility.await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> {
             JsonNode node = api.get("nodes/" + name + "?node_stats_age=60&node_stats_incr=5")
@@ -182,7 +182,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
     }
 
     @Test
-    void aQueueTellsWhichOfItsMessagesLastAndHowOldTheyAre() throws Exception {
+    void aQueueReportsItsPersistentMessagesAndItsHeadTimestamp() throws Exception {
         String queue = queue();
         try (Connection connection = Api.connect("management test")) {
             Channel channel = connection.createChannel();
@@ -198,7 +198,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
             expect(queue, 2, 17, 1_700_000_000L, 3, 0);
             channel.basicGet(queue, true);
             channel.basicGet(queue, false);
-            // RabbitMQ means the oldest, delivered or not; we mean the next.
+            // RabbitMQ's head is the oldest message, delivered or not; JumpMQ's is the next one to deliver.
             expect(queue, 1, 7, Api.isRabbitMq() ? Long.valueOf(1_700_000_000) : null, 1, 1);
         }
     }
@@ -221,7 +221,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
     }
 
     @Test
-    void whoDoesNothingTellsSinceWhen() throws Exception {
+    void idleQueuesAndChannelsReportIdleSince() throws Exception {
         Instant before = Instant.now().minusMillis(1);
         String queue = queue();
         try (Connection connection = Api.connect("management test")) {

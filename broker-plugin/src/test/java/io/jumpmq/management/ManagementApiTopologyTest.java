@@ -25,7 +25,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void anExclusiveQueueIsItsConnectionsOwnEvenForAnAdministrator() throws Exception {
+    void notEvenAnAdministratorMayUseAnotherConnectionsExclusiveQueue() throws Exception {
         try (Connection connection = Api.connect("owner");
                 Channel channel = connection.createChannel()) {
             String name = channel.queueDeclare(Api.unique("own"), false, true, false, null)
@@ -41,7 +41,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void aQueueHasWhatClientsRead() {
+    void aQueueHasTheFieldsThatClientsRead() {
         String name = queue();
         JsonNode queue = api.get("queues/%2f/" + name).expect(200).json();
         assertThat(fields(queue))
@@ -76,7 +76,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void declaringTwiceIsFineAndOtherwiseIsRefused() {
+    void anEquivalentRedeclarationSucceedsAndADifferentOneIsRefused() {
         String queue = queue();
         api.put("queues/%2f/" + queue, "{\"durable\":true}").expect(204);
         Api.Answer other = api.put("queues/%2f/" + queue, "{\"durable\":false}").expect(400);
@@ -98,7 +98,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void whatIsDeletedIsGone() {
+    void deletingAQueueOrExchangeAgainGets404() {
         String queue = queue();
         api.delete("queues/%2f/" + queue).expect(204);
         api.delete("queues/%2f/" + queue).expect(404);
@@ -108,7 +108,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void onlyAnEmptyQueueIsDeletedIfThatIsAskedFor() {
+    void ifEmptyDeletesOnlyAnEmptyQueue() {
         String queue = queue();
         publish("amq.default", queue, "m");
         api.delete("queues/%2f/" + queue + "?if-empty=true").expect(400);
@@ -119,7 +119,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void aBindingIsKnownByItsLocation() {
+    void aNewBindingIsFoundAtItsLocationHeader() {
         String queue = queue();
         Api.Answer made = api.post(
                         "bindings/%2f/e/amq.direct/q/" + queue, "{\"routing_key\":\"a b\",\"arguments\":{\"x\":1}}")
@@ -145,7 +145,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void aBindingWithoutAKeyIsATilde() {
+    void aBindingWithoutAKeyHasATildeAsItsPropertiesKey() {
         String queue = queue();
         api.post("bindings/%2f/e/amq.fanout/q/" + queue, "{}").expect(201);
         assertThat(api.get("bindings/%2f/e/amq.fanout/q/" + queue)
@@ -158,7 +158,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void bindingsAreSeenFromBothEnds() {
+    void bindingsAreListedBySourceAndByDestination() {
         String queue = queue();
         String exchange = exchange("x-consistent-hash");
         String other = exchange("fanout");
@@ -215,7 +215,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
         api.get("queues?page=x").expect(400);
     }
 
-    /** So pages of several virtual hosts do not interleave them. */
+    /** This order keeps the queues of a virtual host together across pages. */
     @Test
     void listsAreByVirtualHostAndThenByNameUnlessSortedByName() {
         String prefix = Api.unique("z");
@@ -251,7 +251,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void policiesCountAtOnce() {
+    void policiesTakeEffectAtOnce() {
         String name = Api.unique("p");
         String queue = queue();
         made.add("policies/%2f/" + name);
@@ -284,7 +284,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void aBindingIsFoundByItsKeyInBothForms() {
+    void aBindingIsFoundByItsPropertiesKeyEscapedOnceOrTwice() {
         String queue = queue();
         String between = "bindings/%2f/e/amq.topic/q/" + queue;
         api.post(between, "{\"routing_key\":\"a.*.b\"}").expect(201);
@@ -319,7 +319,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void anExchangeThatIsNotThereIsABadAddress() {
+    void publishingToAMissingExchangeIsRefused() {
         JsonNode refusal = api.post(
                         "exchanges/%2f/" + Api.unique("none") + "/publish",
                         "{\"properties\":{},\"routing_key\":\"k\",\"payload\":\"m\",\"payload_encoding\":\"string\"}")
@@ -331,14 +331,14 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void definitionsOfAVirtualHostThatIsNotThereAreABadRequest() {
+    void exportingAMissingVirtualHostGets400() {
         String path = "definitions/" + Api.unique("none");
         assertThat(api.get(path).expect(400).json().path("reason").asText()).isEqualTo("vhost_not_found");
         api.post(path, "{\"queues\":[]}").expect(404);
     }
 
     @Test
-    void aPriorityIsANumber() {
+    void aPolicysPriorityMustBeANumber() {
         String policy = "policies/%2f/" + Api.unique("p");
         made.add(policy);
         for (String priority : List.of("\"3\"", "null", "true", "[]")) {
@@ -350,7 +350,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void anExchangeIsToldOverHttpWhatItsHashMayBeOf() {
+    void aHashHeaderOrPropertyThatIsNotAStringIsRefused() {
         for (String argument : List.of("hash-header", "hash-property")) {
             api.put(
                             "exchanges/%2f/" + Api.unique("x"),

@@ -27,7 +27,7 @@ class MessageSharePreviewTest {
             JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
     private static final String WEIGHTS = "{\"weights\": {\"new\": 1}}";
 
-    /** Longer than the part of a key that the statistics keep. */
+    /** A key that moves. It is longer than the prefix that the statistics keep. */
     private static final String MOVES = key("m".repeat(300), 19);
 
     private final Api api = Api.of(BROKER);

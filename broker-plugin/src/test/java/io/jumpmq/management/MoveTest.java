@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Messages are moved to an exchange in their order, as they are; what cannot go stays where it was. */
+/** Messages are moved to an exchange unchanged and in order. A message that cannot be moved stays in its place. */
 class MoveTest {
     @TempDir
     private Path folder = Path.of("");
@@ -56,7 +56,7 @@ class MoveTest {
         broker.close();
     }
 
-    /** Publishes to the queue, from an exchange where the keys are these. */
+    /** Publishes one message with each routing key to the source queue, through a fanout exchange. */
     private void publish(String... keys) throws Exception {
         channel.exchangeDeclare("in", "fanout", true);
         channel.queueBind("from", "in", "");
@@ -84,7 +84,7 @@ class MoveTest {
     }
 
     @Test
-    void inTheirOrderAsTheyAre() throws Exception {
+    void messagesAreMovedInOrderWithTheirProperties() throws Exception {
         publish("k.1", "k.2", "k.3");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":2}");
         assertThat(answer.path("moved").asInt()).isEqualTo(2);
@@ -105,7 +105,7 @@ class MoveTest {
     }
 
     @Test
-    void whatNobodyTakesStaysInItsPlace() throws Exception {
+    void anUnroutableMessageStopsTheMoveAndStaysInItsPlace() throws Exception {
         publish("k.1", "other", "k.2");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":10}");
         assertThat(answer.path("moved").asInt()).isEqualTo(1);
@@ -115,7 +115,7 @@ class MoveTest {
     }
 
     @Test
-    void whatCannotGoDoesNotUseUpItsDeliveryLimit() throws Exception {
+    void aFailedMoveDoesNotCountTowardsTheDeliveryLimit() throws Exception {
         channel.queueDelete("from");
         channel.queueDeclare("from", true, false, false, Map.of("x-queue-type", "quorum", "x-delivery-limit", 0));
         channel.basicPublish("", "from", null, "stays".getBytes(UTF_8));
@@ -127,7 +127,7 @@ class MoveTest {
     }
 
     @Test
-    void aFullQueueEndsIt() throws Exception {
+    void aFullTargetQueueStopsTheMove() throws Exception {
         publish("k.1", "k.2", "k.3", "k.4", "k.5", "k.6");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":10}");
         assertThat(answer.path("moved").asInt()).isEqualTo(4);
@@ -137,7 +137,7 @@ class MoveTest {
     }
 
     @Test
-    void byThoseWhoMayReadTheOneAndWriteTheOther() throws Exception {
+    void theUserMustReadTheQueueAndWriteToTheExchange() throws Exception {
         publish("k.1", "k.2");
         api.put("users/bob", "{\"password\":\"b\",\"tags\":\"management\"}").expect(201);
         Api bob = api.as("bob", "b");

@@ -165,7 +165,7 @@ class OrderedRingOperationsTest {
         api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 1}").expect(200);
         ring("set x old=0 third=1 --yes");
         ring("set x third=0 new=1 --yes");
-        channel.queueDelete("third"); // Neither this nor the move before the wait counts.
+        channel.queueDelete("third"); // Neither this deletion nor the move before the wait counts as lost order.
 
         api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 3}").expect(200);
 

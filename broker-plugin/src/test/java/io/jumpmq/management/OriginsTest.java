@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What a page of another origin can make a browser send changes nothing; what tools send is let in. */
+/** Requests that a page of another origin can make a browser send change nothing, while those of tools are accepted. */
 class OriginsTest {
     private static final String GUEST = RawClient.login("guest", "guest");
     private static final String HOST = "mq.example:15672";

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What policies do to the queues and exchanges that they are for, and to no others, as a client sees it. */
+/** The effects of policies as a client sees them: a policy changes only the queues and exchanges that it applies to. */
 class PolicyEffectTest {
     private final Api api = Api.asGuest();
     private final List<String> made = new ArrayList<>();
@@ -45,7 +45,7 @@ class PolicyEffectTest {
         return Awaitility.await().pollInterval(Duration.ofMillis(20));
     }
 
-    /** A policy for all names of this test. */
+    /** Sets a policy that matches all names of this test. */
     private void policy(String applyTo, String definition) {
         policy("^" + prefix, applyTo, definition);
     }
@@ -123,7 +123,7 @@ class PolicyEffectTest {
     }
 
     @Test
-    void aPolicyForWhatIsNotKnownIsRefused() {
+    void anUnknownApplyToIsRefused() {
         made.add("policies/%2f/" + prefix);
         for (String unknown : List.of("quorum", "Queues", "", "lazy_queues")) {
             api.put(
@@ -135,7 +135,7 @@ class PolicyEffectTest {
     }
 
     @Test
-    void anOperatorsPolicyIsForAllIfItDoesNotSay() {
+    void anOperatorPolicyAppliesToAllByDefault() {
         made.add("operator-policies/%2f/" + prefix);
         api.put("operator-policies/%2f/" + prefix, "{\"pattern\":\"^none$\",\"definition\":{\"expires\":1}}")
                 .expect(201);

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** What RabbitMQ's own dashboards ask for is there, under the same names and labels. */
+/** The metrics that RabbitMQ's dashboards query exist, with the same names and labels. */
 class PrometheusTest {
     /** The metrics of the RabbitMQ-Overview dashboard (rabbitmq_prometheus/docker/grafana/dashboards). */
     private static final List<String> OVERVIEW = List.of(
@@ -64,7 +64,7 @@ class PrometheusTest {
             "delivered_get_manual_ack",
             "get_empty");
 
-    /** With {@code -Dprometheus.uri} the list itself is tested. */
+    /** With {@code -Dprometheus.uri}, the list itself is checked against RabbitMQ. */
     @Test
     void familiesAreThoseOfRabbitMq() throws Exception {
         FieldsTest.Section expected =
@@ -103,7 +103,7 @@ class PrometheusTest {
     }
 
     @Test
-    void theJvmIsThereToo() throws Exception {
+    void jvmMetricsAreIncluded() throws Exception {
         assertThat(scrape("/metrics").names())
                 .contains(
                         "jvm_memory_used_bytes",
@@ -124,7 +124,7 @@ class PrometheusTest {
     }
 
     @Test
-    void deathsAreCountedByWhatBecameOfTheMessage() throws Exception {
+    void deadLettersAreCountedByReasonAndStrategy() throws Exception {
         try (Connection connection = Api.connect("metrics test")) {
             Channel channel = connection.createChannel();
             String letters = channel.queueDeclare().getQueue();
@@ -155,7 +155,7 @@ class PrometheusTest {
     }
 
     @Test
-    void aDeadLetterThatMustNotGetLostIsCountedWhenItDiesAndWhenItIsSafe() throws Exception {
+    void anAtLeastOnceDeadLetterIsCountedWhenItDiesAndWhenItIsConfirmed() throws Exception {
         try (Connection connection = Api.connect("metrics test")) {
             Channel channel = connection.createChannel();
             String source = "metrics test";
@@ -204,7 +204,7 @@ class PrometheusTest {
     }
 
     @Test
-    void whoDoesNotAcknowledgeInTimeIsCounted() throws Exception {
+    void consumerTimeoutsAreCounted() throws Exception {
         double before = scrape("/metrics").value("jumpmq_consumers_timed_out_total", Map.of());
         try (Connection connection = Api.connect("metrics test")) {
             Channel channel = connection.createChannel();
@@ -220,7 +220,7 @@ class PrometheusTest {
     }
 
     @Test
-    void sumsOverConnectionsKeepWhatThoseBroughtThatAreGone() throws Exception {
+    void connectionTotalsIncludeClosedConnections() throws Exception {
         double before = scrape("/metrics").value("rabbitmq_connection_incoming_bytes_total", Map.of());
         double during;
         try (Connection connection = Api.connect("metrics test")) {
@@ -244,7 +244,7 @@ class PrometheusTest {
     }
 
     @Test
-    void aQueueTellsHowOldItsFirstMessageIs() throws Exception {
+    void aQueueReportsItsHeadMessageTimestamp() throws Exception {
         try (Connection connection = Api.connect("metrics test")) {
             Channel channel = connection.createChannel();
             String queue = channel.queueDeclare().getQueue();
@@ -265,7 +265,7 @@ class PrometheusTest {
     }
 
     @Test
-    void oneByOneOnlyWhereItIsAskedFor() throws Exception {
+    void perObjectSeriesAppearOnlyOnRequest() throws Exception {
         try (Connection connection = Api.connect("metrics test")) {
             Channel channel = connection.createChannel();
             String queue = channel.queueDeclare().getQueue();

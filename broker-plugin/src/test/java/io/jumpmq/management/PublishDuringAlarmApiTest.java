@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An alarm refuses what is published over HTTP. */
+/** A publish over HTTP is refused during an alarm. */
 class PublishDuringAlarmApiTest {
     private static final String PUBLISH = "exchanges/%2f/amq.default/publish";
     private static final String MESSAGE =
@@ -26,17 +26,17 @@ class PublishDuringAlarmApiTest {
                     .contains(alarm);
             String get = "{\"count\":1,\"ackmode\":\"ack_requeue_false\",\"encoding\":\"auto\"}";
             assertThat(api.post("queues/%2f/q/get", get).expect(200).json()).isEmpty();
-            api.get("aliveness-test/%2f").expect(200); // An alarm is no reason to restart a node.
+            api.get("aliveness-test/%2f").expect(200); // The probe passes: an alarm is no reason to restart a node.
         }
     }
 
     @Test
-    void ofMemory() {
+    void aMemoryAlarmRefusesAPublish() {
         expectRefusal(JumpMq.builder().messageMemory(0), "low on memory");
     }
 
     @Test
-    void ofTheDisk(@TempDir Path data) {
+    void aDiskAlarmRefusesAPublish(@TempDir Path data) {
         StoreSettings usual = StoreSettings.DEFAULT;
         StoreSettings noRoom = new StoreSettings(
                 usual.segmentBytes(), usual.flushEvery(), 1L << 60, usual.maxUnflushedBytes(), usual.onDamage());

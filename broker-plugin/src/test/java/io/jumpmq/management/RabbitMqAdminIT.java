@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * RabbitMQ's own script {@code rabbitmqadmin}, unmodified, as its management plugin brings it. Where that is not installed
- * this is skipped, unless {@code -Dclients.required=true}: then it fails. With {@code -Dmanagement.uri} the same goes to a
- * real RabbitMQ. {@code -Drabbitmq.home} names an installation other than Debian's.
+ * Runs RabbitMQ's unmodified {@code rabbitmqadmin} script from its management plugin. If that is not installed, the
+ * test is skipped, or fails with {@code -Dclients.required=true}. With {@code -Dmanagement.uri}, it runs against a real
+ * RabbitMQ. {@code -Drabbitmq.home} names an installation other than Debian's.
  */
 @Tag("slow")
 class RabbitMqAdminIT {
@@ -81,7 +81,7 @@ class RabbitMqAdminIT {
                 .redirectErrorStream(true)
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
                 .redirectOutput(output.toFile());
-        builder.environment().put("HOME", folder.toString()); // Nobody's .rabbitmqadmin.conf.
+        builder.environment().put("HOME", folder.toString()); // Hides any .rabbitmqadmin.conf.
         Process process = builder.start();
         boolean ended = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
         process.destroyForcibly();
@@ -90,7 +90,7 @@ class RabbitMqAdminIT {
         return new Outcome(process.exitValue(), text);
     }
 
-    /** Runs it to a good end. */
+    /** Runs the script, expects exit code 0, and returns its output. */
     private String run(String... arguments) throws Exception {
         Outcome outcome = outcome(arguments);
         assertThat(outcome.status)
@@ -99,7 +99,7 @@ class RabbitMqAdminIT {
         return outcome.text;
     }
 
-    /** Runs it within the virtual host of this test. */
+    /** Runs the script in the virtual host of this test. */
     private String runHere(String... arguments) throws Exception {
         return run(Stream.concat(Stream.of("--vhost=" + vhost), Stream.of(arguments))
                 .toArray(String[]::new));
@@ -148,7 +148,7 @@ class RabbitMqAdminIT {
     }
 
     @Test
-    void aRingIsDeclaredAndTakenApart() throws Exception {
+    void aRingIsDeclaredUnboundAndDeleted() throws Exception {
         declareRing();
         assertThat(list("bindings").findValuesAsText("source")).contains("orders");
         assertThat(list("queues").findValuesAsText("type")).containsExactly("classic", "quorum");
@@ -187,7 +187,7 @@ class RabbitMqAdminIT {
     }
 
     @Test
-    void usersPermissionsAndPoliciesComeAndGo() throws Exception {
+    void usersPermissionsAndPoliciesAreDeclaredAndDeleted() throws Exception {
         run("declare", "user", "name=" + user, "password=secret", "tags=monitoring");
         run("declare", "permission", "vhost=" + vhost, "user=" + user, "configure=^a", "write=.*", "read=^$");
         assertThat(Api.json(run("--username=" + user, "--password=secret", "--format=raw_json", "list", "vhosts"))
@@ -268,7 +268,7 @@ class RabbitMqAdminIT {
             });
             Awaitility.await().until(() -> !connection.isOpen());
         } catch (com.rabbitmq.client.AlreadyClosedException e) {
-            // As it should be: closing what is closed.
+            // Expected: the broker has already closed the connection.
         }
     }
 }

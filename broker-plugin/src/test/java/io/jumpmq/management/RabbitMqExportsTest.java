@@ -21,7 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What each RabbitMQ from 3.8 on exports makes a new broker, as it is, and all of it counts, also after a restart. */
+/**
+ * A new broker imports the export of each RabbitMQ version from 3.8 on. All of it takes effect, also after a restart.
+ */
 @Tag("slow")
 class RabbitMqExportsTest {
     @TempDir
@@ -54,7 +56,7 @@ class RabbitMqExportsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.8", "3.9", "3.10", "3.11", "3.12", "3.13", "4.0", "4.1", "4.2", "4.3"})
-    void anExportMakesABroker(String version) throws Exception {
+    void anExportIsImportedWholeAndSurvivesARestart(String version) throws Exception {
         for (int starts = 0; starts < 2; starts++) {
             try (JumpMq broker = start(version)) {
                 Api admin = Api.of(broker).as("admin", "secret");
@@ -166,7 +168,7 @@ class RabbitMqExportsTest {
                 .hasMessageContaining("read access to topic 'strongx'");
     }
 
-    /** The refusal may be there before the next question, or be the answer to it. */
+    /** The channel may close before the next request is sent, or in response to it. */
     private static void assertThatTopicIsRefused(Channel channel, String why) {
         assertThatThrownBy(() -> channel.queueDeclarePassive("shop.a"))
                 .satisfies(thrown -> assertThat(thrown.getCause() == null ? thrown : thrown.getCause())

@@ -13,7 +13,7 @@ import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A client of HTTP that sends what it is told to, bytes and not requests. */
+/** An HTTP client that sends raw bytes, so that tests can send invalid requests. */
 final class RawClient implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
 
@@ -25,7 +25,7 @@ final class RawClient implements AutoCloseable {
         socket.setTcpNoDelay(true);
     }
 
-    /** A header. */
+    /** The Authorization header line for this user. */
     static String login(String user, String password) {
         return "Authorization: Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(UTF_8))
                 + "\r\n";
@@ -36,7 +36,7 @@ final class RawClient implements AutoCloseable {
         return this;
     }
 
-    /** The next head, from its first line to its last. */
+    /** Reads the status line and headers of the next response. */
     String head() throws IOException {
         InputStream in = socket.getInputStream();
         ByteArrayOutputStream head = new ByteArrayOutputStream();
@@ -49,7 +49,7 @@ final class RawClient implements AutoCloseable {
         return head.toString(ISO_8859_1);
     }
 
-    /** The next status; what comes with it is read, too. */
+    /** Reads the next response with its body, and returns its status, or -1 if the connection is closed. */
     int status() throws IOException {
         String head = head();
         Matcher length = LENGTH.matcher(head);

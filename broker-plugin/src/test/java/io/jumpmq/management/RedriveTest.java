@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Dead letters return to their origin in order; those that cannot stay where they are. */
+/**
+ * A redrive returns dead letters to their origin, the queue in which they died, in order. Those that cannot return stay
+ * where they are.
+ */
 class RedriveTest extends KeyScenario {
     private static final String REDRIVE = "queues/%2F/dead/redrive";
 
@@ -38,7 +41,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void onlyTheOriginGetsThemWithTheirExchangeAndRoutingKey() throws Exception {
+    void deadLettersReturnOnlyToTheirOriginWithTheirExchangeAndRoutingKey() throws Exception {
         for (String queue : List.of("work", "other")) {
             declare(queue, Map.of());
             channel.queueBind(queue, "amq.topic", "#");
@@ -60,7 +63,7 @@ class RedriveTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"ring", "amq.fanout"})
-    void behindARingTheyFollowTheirKeys(String exchange) throws Exception {
+    void deadLettersFromARingGoToTheCurrentQueuesOfTheirKeys(String exchange) throws Exception {
         channel.exchangeDeclare("ring", "x-consistent-hash", false, false, Map.of("hash-header", "customer"));
         channel.exchangeBind("ring", "amq.fanout", "");
         declare("a", Map.of());
@@ -96,7 +99,7 @@ class RedriveTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void ofTwoRingsThatShareQueuesTheOneThatChoseTheOriginDecides(boolean failsInFirst) throws Exception {
+    void ifTwoRingsShareQueuesTheOneThatRoutedToTheOriginDecides(boolean failsInFirst) throws Exception {
         String entry = "shared-" + failsInFirst;
         channel.exchangeDeclare(entry, "fanout");
         ring(entry + "1", "a", "b");
@@ -179,7 +182,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aRingThatHasTheOriginCountsWhenItsHistoryHasEnded() throws Exception {
+    void aRingThatContainsTheOriginIsFollowedEvenBeyondItsHistory() throws Exception {
         channel.exchangeDeclare("entry", "fanout");
         ring("busy", "a");
         channel.exchangeBind("busy", "entry", "");
@@ -200,7 +203,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aKeyIsWhatAnElasticOriginHashes() throws Exception {
+    void forAnElasticOriginTheKeyIsTheValueThatItHashes() throws Exception {
         declare("work", Map.of("x-elastic", true, "x-hash-header", "customer"));
         publish("", "work", Map.of("customer", "text"), "t1");
         publish("", "work", Map.of("customer", new byte[] {-1, 0}), "b1", "b2");
@@ -264,7 +267,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void whatCannotReturnStaysAndIsReported() throws Exception {
+    void messagesThatCannotReturnStayAndAreReported() throws Exception {
         declare("work", Map.of());
         publishDead("work", "k", "held");
         channel.basicGet("dead", false);
@@ -293,7 +296,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void mistakesAreRefused() {
+    void invalidRequestsAreRefused() {
         assertThat(api.post(REDRIVE, "{\"dryrun\":true}").expect(400).text()).contains("unknown field 'dryrun'");
         api.post(REDRIVE, "{\"hex\":\"f\"}").expect(400);
         api.post(REDRIVE, "{\"cursor\":1}").expect(400);

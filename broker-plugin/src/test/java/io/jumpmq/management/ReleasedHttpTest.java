@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Released routes, statuses, JSON fields, metrics and results of commands are still there: see {@link ReleasedList}. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReleasedHttpTest {
-    /** For the tests that change what the others read. */
+    /** The order of the tests that change what the others read. */
     private static final int LAST = Integer.MAX_VALUE;
 
     private static final List<Connection> CONNECTIONS = new ArrayList<>();

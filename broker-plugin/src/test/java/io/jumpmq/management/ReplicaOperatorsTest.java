@@ -168,7 +168,7 @@ class ReplicaOperatorsTest {
         }
 
         @Test
-        void aDrainedNodeDoesNotCountAsOneThatStays() {
+        void theQuorumCheckCountsADrainedNodeAsStopped() {
             Api third = Api.of(NODES.get(2));
             await().untilAsserted(() -> api.get(CRITICAL).expect(200));
             third.post("ctl/drain", "{}");
@@ -195,7 +195,7 @@ class ReplicaOperatorsTest {
         }
 
         @Test
-        void membersAndTheLeadChangeWithoutLosingMessages() throws Exception {
+        void replicasAndTheLeaderChangeWithoutLosingMessages() throws Exception {
             declare(1, "q", 1);
             publish("q", "one", "two");
             api.post("queues/quorum/%2F/q/replicas/add", "{\"node\":\"n2\"}").expect(204);
@@ -239,7 +239,7 @@ class ReplicaOperatorsTest {
         }
 
         @Test
-        void rebalanceSpreadsLeadersAndDrainGathersThemElsewhere() {
+        void rebalanceSpreadsLeadersAndDrainMovesThemOffTheNode() {
             for (int i = 0; i < 6; i++) {
                 declare(1, "q" + i, 3);
             }
@@ -254,7 +254,7 @@ class ReplicaOperatorsTest {
             } finally {
                 succeed("ctl revive");
             }
-            // Any other choice would be upset when these two return by themselves.
+            // Any other choice would be unbalanced once these two queues return to their preferred leaders.
             await().untilAsserted(
                             () -> assertThat(succeed("queues -s rebalance all")).isEqualTo("n1\t2\nn2\t2\nn3\t2\n"));
             assertThat(first)
@@ -386,7 +386,7 @@ class ReplicaOperatorsTest {
 
         @Test
         @Order(1)
-        void documentsRingAndMetricsTellDownFromUnderReplicated() throws Exception {
+        void documentsRingAndMetricsDistinguishDownFromUnderReplicated() throws Exception {
             await().untilAsserted(() -> {
                 assertThat(succeed("ctl -s list_queues name state online under_replicated"))
                         .isEqualTo("one\tdown\t[]\ttrue\nthree\trunning\t[n1, n2]\ttrue\ntwo\tdown\t[n1]\ttrue\n");
@@ -431,7 +431,7 @@ class ReplicaOperatorsTest {
 
         @Test
         @Order(3)
-        void forceLeaderSaysWhatMayBeLostAndAsks() throws Exception {
+        void forceLeaderSaysWhatMayBeLostAndAsksForConfirmation() throws Exception {
             assertThat(fail(64, "queues force-leader one n2"))
                     .contains("will be lost", "start n3 instead", "Nothing was changed");
             assertThat(queue("one").path("state").asText()).isEqualTo("down");

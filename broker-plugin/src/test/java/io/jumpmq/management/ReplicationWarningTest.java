@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Replication that is asked for and not given is logged. */
+/** A warning is logged when a queue or policy asks for replicas that it does not get. */
 class ReplicationWarningTest {
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger("jumpmq.replication");
@@ -73,7 +73,7 @@ class ReplicationWarningTest {
     }
 
     @Test
-    void aSizeThatTheClusterCanHoldIsNoReasonToWarn() {
+    void aGroupSizeThatFitsTheClusterCausesNoWarning() {
         FieldTable three = FieldTable.of(Map.of("x-queue-type", "quorum", "x-quorum-initial-group-size", 3));
         assertThat(MissingReplicas.of(three, 2)).isPresent();
         assertThat(MissingReplicas.of(three, 3)).isEmpty();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ring resources, which are JumpMQ's own, against the messages that a real client publishes. */
+/** Tests the ring routes, which RabbitMQ lacks, with messages that a real client publishes. */
 class RingApiTest {
     @TempDir
     Path folder;
@@ -73,7 +73,7 @@ class RingApiTest {
     }
 
     @Test
-    void whatAmqpCannotNameIsRefused() {
+    void namesAndKeysThatAreInvalidInAmqpAreRefused() {
         String tooLong = "é".repeat(128);
         api.put("queues/%2f/" + Api.encoded(tooLong), "{}").expect(400);
         api.put("exchanges/%2f/" + Api.encoded(tooLong), "{\"type\":\"direct\"}")
@@ -101,9 +101,9 @@ class RingApiTest {
         assertThat(api.get("rings/%2f/orders/history").json()).hasSize(1);
     }
 
-    /** Whoever looks at the ring while weights change sees the old one or the new one. */
+    /** A reader sees either the old or the new weights while they change. */
     @Test
-    void nobodySeesHalfAChange() throws Exception {
+    void aChangeOfSeveralWeightsIsAtomicForReaders() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":1}}");
         AtomicBoolean done = new AtomicBoolean();
         List<String> seen = new ArrayList<>();
@@ -130,7 +130,7 @@ class RingApiTest {
     }
 
     @Test
-    void aPreviewTellsWhatHappensThenAndChangesNothing() {
+    void aPreviewMatchesTheLaterChangeAndChangesNothing() {
         set("{\"weights\":{\"q1\":1,\"q2\":1,\"q3\":2}}");
         JsonNode before = ring();
         String wanted = "{\"weights\":[{\"destination\":\"q1\",\"weight\":3},{\"destination\":\"q3\",\"weight\":0}]}";
@@ -171,9 +171,9 @@ class RingApiTest {
                 .expect(200);
     }
 
-    /** The answer tells of the change that was asked for, whatever clients do to the ring at the same time. */
+    /** The response describes only the requested change, whatever clients do to the ring at the same time. */
     @Test
-    void whatOthersChangeMeanwhileIsNotInTheAnswer() throws Exception {
+    void concurrentChangesAreNotInTheResponse() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":3}}");
         AtomicBoolean done = new AtomicBoolean();
         try (Connection connection = connect()) {
@@ -209,7 +209,7 @@ class RingApiTest {
     }
 
     @Test
-    void aChangeThatIsThereAlreadyMovesNothing() {
+    void settingTheCurrentWeightsMovesNothing() {
         set("{\"weights\":{\"q1\":1,\"q2\":3}}");
         JsonNode change = set("{\"weights\":{\"q1\":1}}");
         assertThat(change.path("moved").asDouble()).isZero();
@@ -218,7 +218,7 @@ class RingApiTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefusedAsAWhole() {
+    void anInvalidChangeIsRefusedAsAWhole() {
         set("{\"weights\":{\"q1\":1,\"q2\":1}}");
         JsonNode before = ring();
         for (String body : List.of(
@@ -241,9 +241,9 @@ class RingApiTest {
         api.get("rings/%2f/orders/locate?hex=zz").expect(400);
     }
 
-    /** Keys go where the key tester says, message counts are exact, and the sample of keys is even. */
+    /** Keys go where {@code locate} says, message counts are exact, and the sample of keys is even. */
     @Test
-    void whatIsObservedIsWhatWasRouted() throws Exception {
+    void theObservedSharesMatchTheRoutedMessages() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":1,\"q3\":2,\"q4\":2}}");
         int messages = 20_000;
         Map<String, Integer> sent = new HashMap<>();
@@ -267,12 +267,13 @@ class RingApiTest {
                         .isEqualTo(sent.get(destination.path("destination").asText())));
         assertThat(seen.path("distinct_keys").asLong()).isEqualTo(messages / 2 + 1);
         assertThat(seen.path("sampled_keys").asInt()).isEqualTo(messages / 2 + 1);
-        // These keys are fixed, and so is the answer; a skewed ring would be told with p far below 10⁻⁶.
+        // The keys are fixed, and so is the verdict; a skewed ring would give a p-value far below 10⁻⁶.
         assertThat(seen.path("verdict").asText()).isEqualTo("uniform");
         assertThat(seen.path("degrees_of_freedom").asInt()).isEqualTo(3);
         JsonNode hot = seen.path("hot_keys").get(0);
         assertThat(hot.path("key").asText()).isEqualTo("hot");
-        // One in 32 of 20,000 messages is looked at: 625, so the share is off by 0.1 with a chance below 10⁻⁶.
+        // One in 32 of the 20,000 messages is sampled. With 625 samples, the share is off by 0.1 with a chance below
+        // 10⁻⁶.
         assertThat(hot.path("share").asDouble()).isCloseTo(0.5, within(0.1));
         JsonNode located =
                 api.get("rings/%2f/orders/locate?key=hot").expect(200).json();
@@ -282,7 +283,7 @@ class RingApiTest {
                 .isEqualTo(located.path("bucket"));
         set("{\"weights\":{\"q1\":2}}");
         assertThat(api.get("rings/%2f/orders/uniformity").json().path("routed").asInt())
-                .isZero(); // It counts from the epoch on.
+                .isZero(); // Counts restart with each epoch.
     }
 
     @Test
@@ -301,7 +302,7 @@ class RingApiTest {
     }
 
     @Test
-    void aRingComesBackBucketForBucket() throws Exception {
+    void anExportedRingIsRestoredBucketForBucket() throws Exception {
         set("{\"weights\":{\"q1\":3,\"q2\":2,\"q3\":4}}");
         set("{\"weights\":{\"q2\":0}}");
         set("{\"weights\":{\"q2\":5,\"q4\":1}}");
@@ -345,7 +346,7 @@ class RingApiTest {
     }
 
     @Test
-    void onlyWhoMayBindMayChangeWeights() {
+    void changingWeightsNeedsThePermissionsOfABinding() {
         api.put("users/reader", "{\"password\":\"secret\",\"tags\":\"management\"}")
                 .expect(201);
         api.put("permissions/%2f/reader", "{\"configure\":\"\",\"write\":\"^q1$\",\"read\":\".*\"}")
@@ -360,7 +361,7 @@ class RingApiTest {
     }
 
     @Test
-    void metricsTellTheRing() throws Exception {
+    void metricsReportTheRing() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":3}}");
         try (Connection connection = connect()) {
             Channel channel = connection.createChannel();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The history of a ring outlives the process, tells whose each change was, and leads back to what the ring was. */
+/** A ring's history survives restarts, names the user of each change, and lets an operator revert changes. */
 @Tag("slow")
 class RingHistoryTest {
     private static final int MAX_ENTRIES = 100;
@@ -85,26 +85,26 @@ class RingHistoryTest {
     }
 
     @Test
-    void outlivesRestartsWithTimesAndUsers() {
+    void theHistorySurvivesRestartsWithItsTimesAndUsers() {
         set(api.as("ann", "a"), "{\"red\":5,\"blue\":1}");
         api.delete("queues/%2f/green").expect(204);
         JsonNode before = history();
         assertThat(users()).containsExactly("guest", "ann", "guest", "guest", "guest");
         assertThat(before.path(0).path("changes").path(0).path("destination").asText())
                 .isEqualTo("green");
-        restart(); // From the journal,
+        restart(); // Recovers from the journal.
         assertThat(history()).isEqualTo(before);
         set(api.as("ann", "a"), "{\"red\":1}");
         JsonNode later = history();
         assertThat(later).hasSize(before.size() + 1);
-        restart(); // and from a snapshot and a journal.
+        restart(); // Recovers from a snapshot and a journal.
         assertThat(history()).isEqualTo(later);
         restart();
         assertThat(history()).isEqualTo(later);
     }
 
     @Test
-    void whatSeveralCommandsDoTogetherIsOneChange() {
+    void theBindingsOfOneImportAreOneChange() {
         api.post(
                         "definitions",
                         "{\"exchanges\":[{\"vhost\":\"/\",\"name\":\"new\",\"type\":\"x-consistent-hash\",\"durable\":true,"
@@ -146,7 +146,7 @@ class RingHistoryTest {
                 .isEqualTo(first.path("digest").asText());
         assertThat(ring().path("epoch").asLong()).isGreaterThan(epoch);
         assertThat(users().get(0)).isEqualTo("ann");
-        // The bindings are those of the ring.
+        // The bindings match the reverted ring.
         List<String> weights = new ArrayList<>();
         api.get("exchanges/%2f/orders/bindings/source")
                 .json()
@@ -156,7 +156,7 @@ class RingHistoryTest {
     }
 
     @Test
-    void whatCannotBeRevertedIsSaidAndChangesNothing() {
+    void anImpossibleRevertIsRefusedWithItsReasonAndChangesNothing() {
         api.delete("queues/%2f/green").expect(204);
         restart();
         JsonNode ring = ring();
@@ -179,7 +179,7 @@ class RingHistoryTest {
     }
 
     @Test
-    void isBounded() {
+    void theHistoryHasAMaximumLength() {
         for (int i = 0; i < MAX_ENTRIES + 10; i++) {
             set(api, "{\"red\":" + (1 + i % 2) + "}");
         }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The largest ring that there may be: it works, nothing makes it larger, whichever way it comes, and it starts again. */
+/** A ring of the maximum size works and survives a restart, and no kind of request can make it larger. */
 @Tag("slow")
 class RingLimitTest {
     private static final int FULL = Ring.MAX_BUCKETS / Ring.MAX_WEIGHT;
@@ -38,7 +38,10 @@ class RingLimitTest {
                 .start();
     }
 
-    /** Queues q0 to q1676 of the largest weight, "rest" with what is left, "more" unbound. */
+    /**
+     * Definitions with the queues q0 to q1676 at the maximum weight, "rest" with the remaining buckets, and "more"
+     * unbound.
+     */
     private static String largest() {
         String queues = IntStream.range(0, FULL)
                 .mapToObj(i -> "{\"vhost\":\"/\",\"name\":\"q" + i + "\"}")
@@ -74,7 +77,7 @@ class RingLimitTest {
     }
 
     @Test
-    void nothingGrowsBeyondIt() throws Exception {
+    void noRequestGrowsARingBeyondTheLimit() throws Exception {
         JsonNode before;
         try (JumpMq broker = open();
                 Connection connection = connect(broker)) {
@@ -103,7 +106,7 @@ class RingLimitTest {
                                     answer.expect(400).json().path("reason").asText())
                             .contains(TOO_MANY));
             assertThat(answers.get(4).json().path("reason").asText()).startsWith("bindings[0] ('more'): ");
-            // Of a whole ring the file itself is refused.
+            // A ring file that is too large is refused too.
             String runs = IntStream.range(0, FULL)
                     .mapToObj(i -> "[\"q" + i + "\",10000]")
                     .collect(Collectors.joining(",", "[", ",[\"rest\"," + REST + "],[\"more\",1]]"));
@@ -118,7 +121,7 @@ class RingLimitTest {
                                     answer.expect(400).json().path("reason").asText())
                             .contains("a ring has at most 16777216 buckets"));
             assertThatNothingChanged(api, before);
-            // There is room again where somebody makes it.
+            // Lowering a weight frees buckets for another binding.
             Channel next = connection.createChannel();
             next.queueBind("rest", "ch", String.valueOf(REST - 1));
             next.queueBind("more", "ch", "1");
@@ -129,7 +132,7 @@ class RingLimitTest {
         try (JumpMq broker = open()) {
             assertThat(ring(Api.of(broker))).isEqualTo(before);
         }
-        try (JumpMq broker = open()) { // From a snapshot now.
+        try (JumpMq broker = open()) { // This start reads a snapshot.
             assertThat(ring(Api.of(broker))).isEqualTo(before);
         }
     }

@@ -42,7 +42,7 @@ class RingPausesFailoverTest {
     }
 
     @Test
-    void aChangeAsksThroughoutAFailoverButNotForAQueueThatStaysDown(@TempDir Path folder) throws Exception {
+    void movingAPausedKeyNeedsConsentDuringAFailoverButNotIfItsQueueStaysDown(@TempDir Path folder) throws Exception {
         nodes.addAll(EmbeddedCluster.start(
                 3,
                 folder,

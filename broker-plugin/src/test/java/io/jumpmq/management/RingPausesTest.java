@@ -66,7 +66,7 @@ class RingPausesTest {
     }
 
     @Test
-    void everyRequestThatWouldMoveTheKeyAsksFirst() {
+    void everyRequestThatWouldMoveTheKeyNeedsConsent() {
         assertThat(List.of(
                         api.put("rings/%2F/x/weights", MOVE),
                         api.post("rings/%2F/x/history/1/revert", ""),
@@ -87,7 +87,7 @@ class RingPausesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"set x old=0 new=1", "drain x old", "revert x"})
-    void commandsAskWhateverShareMoves(String command) {
+    void commandsAskForConfirmationHoweverFewKeysMove(String command) {
         assertThat(ring(command + " --ask-above 100").err()).contains("may move paused keys", "--yes");
         assertThat(owner()).isEqualTo("old");
 
@@ -107,7 +107,7 @@ class RingPausesTest {
     }
 
     @Test
-    void aRingOfRingsAsksToo() throws Exception {
+    void changingARingOfRingsNeedsConsentToo() throws Exception {
         channel.exchangeDeclare("outer", "x-consistent-hash");
         channel.exchangeBind("x", "outer", "1");
 

@@ -100,7 +100,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void aQueueThatGainsKeysNeedsAConsumer() throws Exception {
+    void aPreviewWarnsOfAQueueThatGainsKeysWithoutAConsumer() throws Exception {
         assertThat(warnings("x", "\"c\": 1")).containsExactly("no_consumers");
         assertThat(ring("preview x c=1").out()).contains("WARNING: keys move to queues without consumers: c.");
 
@@ -109,7 +109,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void aBacklogIsReorderedUnlessTheRingIsOrdered() throws Exception {
+    void aPreviewWarnsOfAReorderedBacklogUnlessTheRingIsOrdered() throws Exception {
         declareRing("ordered", Map.of("x-ordered", true));
         publish(100, i -> "key-" + i);
 
@@ -187,7 +187,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void revertRestoresTheBucketsAfterAPreviewAndAQuestion() {
+    void revertRestoresTheBucketsAfterAPreviewAndAConfirmation() {
         String first = digest();
         ring("set x a=0 --yes");
         String second = digest();

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Metrics in Prometheus' text format 0.0.4, read line by line; what is no such line is an error. */
+/** Metrics parsed from Prometheus' text format 0.0.4. A malformed line is an error. */
 public record Scrape(List<Sample> samples, Map<String, String> types) {
     private static final Pattern SAMPLE =
             Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\\{(.*)\\})? ([-+0-9.eEInfNa]+)");
@@ -81,7 +81,7 @@ public record Scrape(List<Sample> samples, Map<String, String> types) {
         return samples.stream().filter(sample -> sample.name.equals(name)).toList();
     }
 
-    /** The one value of this name with these labels, among others. */
+    /** The value of the only sample that has this name and at least these labels. */
     public double value(String name, Map<String, String> labels) {
         List<Sample> found = of(name).stream()
                 .filter(sample -> sample.labels.entrySet().containsAll(labels.entrySet()))

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the store and the loops tell of themselves, which is JumpMQ's own. */
+/** The statistics of the store and the event loops, which RabbitMQ lacks. */
 class StoreApiTest {
     private static final int BODY_BYTES = 10_000;
 
@@ -60,7 +60,7 @@ class StoreApiTest {
                     "", "q", persistent ? MessageProperties.MINIMAL_PERSISTENT_BASIC : null, new byte[BODY_BYTES]);
         }
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
-        // Publishers are told first.
+        // The confirms are sent before the statistics are updated.
         Awaitility.await()
                 .until(() -> node().path("store").path("unflushed_bytes").asLong() == 0);
     }
@@ -78,7 +78,7 @@ class StoreApiTest {
     }
 
     @Test
-    void whatIsConfirmedWasWrittenAndFlushed() throws Exception {
+    void confirmedMessagesAreReportedAsWrittenAndFlushed() throws Exception {
         publish(50, true);
         JsonNode node = node();
         JsonNode store = node.path("store");
@@ -103,7 +103,7 @@ class StoreApiTest {
     }
 
     @Test
-    void prometheusGetsTheSame() throws Exception {
+    void prometheusReportsTheStoresStatistics() throws Exception {
         publish(50, true);
         Scrape scrape = scrape();
         assertThat(value(scrape, "jumpmq_store_messages_written_total")).isEqualTo(50);
@@ -128,7 +128,7 @@ class StoreApiTest {
     }
 
     @Test
-    void whatMemoryHasNoRoomForIsPagedOutAndReadBack() throws Exception {
+    void messagesThatExceedTheMemoryAreCountedAsPagedOutAndReadBack() throws Exception {
         publish(600, false);
         Awaitility.await().untilAsserted(() -> {
             JsonNode store = node().path("store");
@@ -154,7 +154,7 @@ class StoreApiTest {
     }
 
     @Test
-    void loopsTellWhatTheyDo() throws Exception {
+    void eventLoopsReportTheirActivity() throws Exception {
         publish(100, true);
         Scrape scrape = scrape();
         int loops = Runtime.getRuntime().availableProcessors();
@@ -171,7 +171,7 @@ class StoreApiTest {
     }
 
     @Test
-    void aNodeThatStoresNothingSaysNothingOfAStore() throws Exception {
+    void aNodeWithoutADataDirectoryReportsNoStore() throws Exception {
         JsonNode node = Api.asGuest().get("nodes").expect(200).json().path(0);
         assertThat(node.has("store")).isEqualTo(false);
         assertThat(Scrape.of(Api.embedded().prometheusPort(), "/metrics").names())

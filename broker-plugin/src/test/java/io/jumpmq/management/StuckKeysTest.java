@@ -60,7 +60,7 @@ class StuckKeysTest extends KeyScenario {
     @ParameterizedTest
     @ValueSource(
             strings = {"stuck", "stuck work", "peek work", "members work", "locate work ada", "preview work --add 1"})
-    void everyVerbTakesEveryFormatUnderBothNames(String verb) throws Exception {
+    void everyVerbTakesEveryFormatWithFormatOrFormatter(String verb) throws Exception {
         declareRetrying("classic");
         stick("ada");
         await().until(() -> queues(0, "stuck").contains("work"));
@@ -109,7 +109,7 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"ack_requeue_true", "reject_requeue_true"})
-    void aLookAtAMessageDoesNotParkItsKey(String mode) throws Exception {
+    void fetchingAndRequeuingAMessageDoesNotParkItsKey(String mode) throws Exception {
         declareRetrying("quorum");
         publish("", "work", Map.of("customer", "k"), "1", "2");
         await().until(() -> channel.messageCount("work") == 2);
@@ -221,7 +221,7 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
-    void countsAreForMonitoringAndKeysForReaders() throws Exception {
+    void monitoringUsersSeeCountsButKeysNeedReadPermission() throws Exception {
         declareRetrying("classic");
         stick("secret");
 
@@ -246,7 +246,7 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
-    void mistakesAreRefused() throws Exception {
+    void invalidRequestsAreRefused() throws Exception {
         declare("work", ELASTIC);
         api.post(KEYS + "pause", "{}").expect(400);
         api.post(KEYS + "skip", "{\"key\":\"k\",\"dry_run\":true}").expect(400);

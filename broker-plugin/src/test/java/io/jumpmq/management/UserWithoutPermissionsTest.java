@@ -108,7 +108,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void marksAreLimited() {
+    void theNumberOfDrainMarksInARequestIsLimited() {
         IntFunction<String> mark = i -> "{\"name\":\"gone" + i + "\",\"position\":1}";
         Api.Answer refused = nobody.post(RING + "/drained", "{\"queues\":[" + list(0, 20_000, mark) + "]}");
         assertThat(refused.expect(400).text()).contains("at most 15000 marks");

@@ -40,7 +40,7 @@ final class RouterRequests {
                     return answer;
                 })
                 .copy() // A timeout must not cancel the step above, since a late reply also shows that the router
-                        // responds.
+                // responds.
                 .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which settings make a node one of a cluster, whom it asks, and which do not fit together. */
+/** Which settings make a node a cluster member, which nodes it contacts, and which settings conflict. */
 class ClusterSettingsTest {
     private static final String NAME = "n1@here";
     private static final Map<String, String> SECRET = Map.of(ClusterOptions.SECRET_VARIABLE, "0123456789abcdef");
@@ -51,7 +51,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void theFirstNodeAsksNobodyAndMakesTheSecret() throws Exception {
+    void theFirstNodeHasNoContactsAndCreatesTheSecret() throws Exception {
         Path file = directory.resolve("secret");
         ClusterSettings first = Objects.requireNonNull(wanted(Map.of(), "cluster.secret_file = " + file));
         assertThat(first.discovery().lookUp().others()).isEmpty();
@@ -68,14 +68,14 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void oneThatJoinsNeedsTheSecretOfTheOthers() {
+    void aJoiningNodeNeedsAnExistingSecretFile() {
         refused(Map.of(), "cluster.secret_file = " + directory.resolve("none"), "cluster.join = other:1")
                 .hasMessageContaining("copy it from a node of the cluster");
         assertThat(directory).isEmptyDirectory();
     }
 
     @Test
-    void nodesThatWereRabbitMqsShareTheirCookie() {
+    void theErlangCookieServesAsTheSecretWithRabbitMqsDiscoveryKeys() {
         Map<String, String> cookie = Map.of("RABBITMQ_ERLANG_COOKIE", "0123456789abcdef");
         String nodes = "cluster_formation.classic_config.nodes.";
         assertThat(wanted(cookie)).as("on its own").isNull();
@@ -84,9 +84,9 @@ class ClusterSettingsTest {
                 .isNotNull();
     }
 
-    /** A node's name alone is no machine's. */
+    /** A node name without a host part cannot be resolved. */
     @Test
-    void othersFindANodeByANameOfItsMachine() {
+    void aNodeAnnouncesAHostNameThatResolves() {
         ClusterSettings named =
                 Objects.requireNonNull(ClusterSettings.of(new Settings.Builder().build(), SECRET, null, "n1"));
         assertThat(new InetSocketAddress(named.host(), 1).isUnresolved())
@@ -95,7 +95,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void whoIsToBeJoinedIsAskedAtItsPortOrAtOurs() {
+    void aContactWithoutAPortGetsThisNodesClusterPort() {
         ClusterSettings joining = cluster("cluster.port = 127.0.0.1:7001", "cluster.join = a:7002, b,[::1]:7003");
         assertThat(joining.discovery().lookUp().others())
                 .extracting(contact -> contact.getHostString() + " " + contact.getPort())
@@ -106,7 +106,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void ofAListTheFirstFounds() {
+    void theListedNodeThatIsFirstByNameFoundsTheCluster() {
         String[] list = {
             "cluster_formation.peer_discovery_backend = rabbit_peer_discovery_classic_config",
             "cluster_formation.classic_config.nodes.1 = n2@there",
@@ -125,7 +125,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void ofANamesAddressesTheLowestFounds() {
+    void theLowestDnsAddressFoundsTheCluster() {
         ClusterSettings only =
                 cluster("cluster_formation.peer_discovery_backend = dns", "cluster_formation.dns.hostname = 127.0.0.1");
         assertThat(only.discovery().lookUp().isFirst()).isTrue();
@@ -137,7 +137,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void withoutAProofNobodyBelongsToACluster() {
+    void clusterSettingsWithoutASecretOrCertificatesAreRefused() {
         refused(Map.of(), "cluster.port = 7001", "cluster.join = a:7002")
                 .hasMessageContaining("--cluster-secret-file")
                 .hasMessageContaining("remove cluster.port, cluster.join");
@@ -149,7 +149,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void rabbitMqsWordForPausingIsUnderstood() {
+    void rabbitMqsPauseMinoritySettingIsUnderstood() {
         assertThat(cluster().pausesInMinority()).isFalse();
         assertThat(cluster("cluster.minority = pause").pausesInMinority()).isTrue();
         assertThat(cluster("cluster_partition_handling = pause_minority").pausesInMinority())
@@ -160,7 +160,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void rabbitMqsWordsForSpreadingQueuesAreUnderstood() {
+    void rabbitMqsQueueLocatorSettingsAreUnderstood() {
         assertThat(cluster().spreadsQueues()).isFalse();
         assertThat(cluster("queue_master_locator = min-masters").spreadsQueues())
                 .isTrue();

@@ -87,7 +87,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void theSeedFoundsOnlyIfEveryExistingPodHasAnswered() {
+    void theSeedFoundsAClusterOnlyIfEveryExistingPodHasAnswered() {
         hosts.set("mq-1.mq", 11).set("mq-2.mq", 12);
         ClusterSettings seed = node("rabbit@mq-0.mq", K8S, THREE);
         assertThat(obstacle(seed, SETTLED, "mq-2: timeout").orElseThrow()).contains("mq-2: timeout");
@@ -95,7 +95,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void aNodeFoundsOnlyOnceItSeesTheExpectedNumber() {
+    void aNodeFoundsAClusterOnlyOnceItSeesTheExpectedNumberOfNodes() {
         ClusterSettings node = node("n1", DNS, DNS_NAME, THREE, "cluster.port = 127.0.0.11:1");
         assertThat(obstacle(node, SETTLED).orElseThrow()).contains("publishNotReadyAddresses");
         hosts.set("mq.test", 11, 12);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What operators change about the log of a process while it runs. */
+/** Operators change the level and rotate the log of a running process. */
 class LogControlTest {
     @TempDir
     private Path directory;
@@ -53,7 +53,7 @@ class LogControlTest {
     }
 
     @Test
-    void aLevelHoldsAtOnceAndEverywhere() throws Exception {
+    void aNewLevelAppliesAtOnceToAllDestinations() throws Exception {
         log();
         LogSettings.limit("error");
         root.warn("quiet");
@@ -73,7 +73,7 @@ class LogControlTest {
     }
 
     @Test
-    void aFileThatSomebodyElseRotatesIsOpenedAgain() throws Exception {
+    void aFileThatAnExternalToolRotatesIsReopened() throws Exception {
         log("log.file.rotation.size = 0");
         root.error("old");
         Files.move(directory.resolve("x.log"), directory.resolve("moved"));

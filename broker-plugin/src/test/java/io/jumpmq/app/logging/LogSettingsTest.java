@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is logged where, in a Logback of its own. */
+/** The log's destinations and formats, tested in a separate Logback context. */
 class LogSettingsTest {
     @TempDir
     private Path directory;
@@ -41,7 +41,7 @@ class LogSettingsTest {
         context.stop();
     }
 
-    /** A logger with what these settings want. */
+    /** A logger with the appenders that these settings configure. */
     private Logger logger(String... lines) {
         Settings.Builder settings = new Settings.Builder().set("", "log.dir", directory.toString());
         for (String line : lines) {
@@ -63,7 +63,7 @@ class LogSettingsTest {
     }
 
     @Test
-    void aFileIsToldWhatItsLevelWants() throws IOException {
+    void aFileReceivesOnlyLinesAtOrAboveItsLevel() throws IOException {
         Logger logger = logger("log.console = false", "log.file.level = warning", "nodename = rabbit@here");
         logger.info("quiet");
         logger.warn("loud");
@@ -74,7 +74,7 @@ class LogSettingsTest {
     }
 
     @Test
-    void everyLineHasATimeWhateverIsInIt() throws IOException {
+    void controlCharactersInAMessageCannotForgeALine() throws IOException {
         logger("log.console = false", "log.file = a.log")
                 .info("user '{}' logged in", "ü\n2026-01-01 00:00:00.000 INFO  audit user\u2028\u0085\u001b[31m");
         assertThat(Files.readAllLines(directory.resolve("a.log")))
@@ -101,7 +101,7 @@ class LogSettingsTest {
     }
 
     @Test
-    void aFileThatIsLargeEnoughMakesRoomForTheNextAndSoManyAreKept() throws IOException {
+    void aFileRotatesBySizeAndOnlyTheConfiguredNumberAreKept() throws IOException {
         Logger logger = logger(
                 "log.console = false",
                 "log.file = a.log",
@@ -115,7 +115,7 @@ class LogSettingsTest {
     }
 
     @Test
-    void eachOfRabbitMqsPeriodsIsOne() throws IOException {
+    void allOfRabbitMqsRotationPeriodsAreAccepted() throws IOException {
         for (String period : List.of("$H0", "$D0", "$D23", "$W0D23", "$M1D0")) {
             for (String size : List.of("0", "10MB")) {
                 Logger logger = logger(

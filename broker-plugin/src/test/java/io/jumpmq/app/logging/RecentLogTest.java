@@ -7,7 +7,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import org.junit.jupiter.api.Test;
 
-/** The end of the log is bounded, whatever is logged. */
+/** The buffer of recent log lines is bounded, whatever is logged. */
 class RecentLogTest {
     @Test
     void keepsTheLastLinesAndNoMore() {

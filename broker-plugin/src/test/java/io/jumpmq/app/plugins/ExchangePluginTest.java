@@ -41,7 +41,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker with plugins, as a client sees it: the example of docs/plugins.md, dropped in, taken away and put back. */
+/**
+ * A broker with plugins, as a client sees it. The example of docs/plugins.md is installed, removed and installed again.
+ */
 @Tag("slow")
 class ExchangePluginTest {
     private static final int KEYS = 60;
@@ -93,7 +95,9 @@ class ExchangePluginTest {
         open();
     }
 
-    /** A history that the bindings alone do not tell: the last one has taken the first one's place. */
+    /**
+     * Declares an exchange whose state its bindings alone do not determine: the last binding has replaced the first.
+     */
     private void declare() throws Exception {
         channel.exchangeDeclare("sharded", "x-modulus-crc", true, false, Map.of("alternate-exchange", "rest"));
         channel.exchangeDeclare("rest", "fanout", true);
@@ -106,7 +110,7 @@ class ExchangePluginTest {
         channel.queueUnbind("q0", "sharded", "");
     }
 
-    /** Where each of many keys goes; publishes, and takes all away again. */
+    /** Publishes many keys, consumes them, and returns the queue of each key. */
     private Map<String, String> ways() throws Exception {
         channel.confirmSelect();
         for (int i = 0; i < KEYS; i++) {
@@ -145,7 +149,7 @@ class ExchangePluginTest {
         Channel other = connection.createChannel();
         try {
             action.run(other);
-            other.basicQos(1); // Answered after it.
+            other.basicQos(1); // A round trip, which fails if the action has closed the channel.
             return "nothing";
         } catch (IOException | AlreadyClosedException e) {
             return close(e);
@@ -177,12 +181,12 @@ class ExchangePluginTest {
         assertThat(ways.values()).contains("q1", "q2", "q3").doesNotContain("rest");
         restart();
         assertThat(ways()).isEqualTo(ways);
-        restart(); // From the snapshot that the start before has made.
+        restart(); // Recovers from the snapshot that the previous start has written.
         assertThat(ways()).isEqualTo(ways);
     }
 
     @Test
-    void takenAwayAndPutBackItLosesNothing() throws Exception {
+    void removingAndRestoringAPluginLosesNothing() throws Exception {
         declare();
         Map<String, String> ways = ways();
         Files.move(plugins.resolve("modulus.jar"), folder.resolve("modulus.jar"));
@@ -213,7 +217,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void whatGoesMeanwhileIsGoneAfterwards() throws Exception {
+    void aQueueDeletedWhileThePluginIsMissingStaysUnbound() throws Exception {
         declare();
         Files.move(plugins.resolve("modulus.jar"), folder.resolve("modulus.jar"));
         restart();
@@ -232,7 +236,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void mandatoryMessagesReturnFromAnExchangeThatWaits() throws Exception {
+    void mandatoryMessagesReturnFromAnExchangeWhosePluginIsMissing() throws Exception {
         channel.exchangeDeclare("sharded", "x-modulus-crc", true);
         channel.queueDeclare("q", true, false, false, null);
         channel.queueBind("q", "sharded", "");
@@ -247,7 +251,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void aRefusalIsAnsweredInThePluginsWords() throws Exception {
+    void aRefusedBindingGetsThePluginsErrorText() throws Exception {
         declare();
         assertThat(refusal(c -> c.queueBind("q1", "sharded", "", Map.of("n", 1))))
                 .isEqualTo("406 PRECONDITION_FAILED - a binding of an x-modulus-crc exchange has no arguments");
@@ -305,7 +309,7 @@ class ExchangePluginTest {
         channel.queueDeclare("q", true, false, false, null);
         assertThatThrownBy(() -> channel.queueBind("q", "broken", "unbindable")).isInstanceOf(IOException.class);
         await().until(() -> defects.size() == 1);
-        // Without it, all else is there.
+        // Without the plugin, the broker starts with everything else.
         Files.delete(plugins.resolve("broken.jar"));
         restart();
         assertThat(channel.queueDeclarePassive("q").getQueue()).isEqualTo("q");
@@ -316,7 +320,7 @@ class ExchangePluginTest {
     @Test
     void aStateThatItsPluginDoesNotKnowStopsTheStart() throws Exception {
         declare();
-        restart(); // Its state is in a snapshot now.
+        restart(); // The exchange's state is now in a snapshot.
         stop();
         String other = PluginJars.example().replace("FORMAT = 1", "FORMAT = 2");
         PluginJars.jar(
@@ -394,7 +398,7 @@ class ExchangePluginTest {
         assertThat(run("list", "(")).startsWith("2\n");
     }
 
-    /** The exit code, and what is printed. */
+    /** Runs {@code jumpmq plugins}, and returns its exit code and output. */
     private String run(String... arguments) {
         List<String> line = new ArrayList<>(List.of(arguments));
         line.add(0, "plugins");
@@ -408,7 +412,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void definitionsLeaveOutWhatWaits() throws Exception {
+    void definitionsLeaveOutExchangesWhosePluginIsMissing() throws Exception {
         declare();
         byte[] definitions = request("GET", "definitions", "").body().getBytes(UTF_8);
         Map<String, String> ways = ways();

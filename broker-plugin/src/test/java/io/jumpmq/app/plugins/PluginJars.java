@@ -22,14 +22,14 @@ import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Makes plugins: jars of classes that are compiled from sources, against the API and nothing else of JumpMQ. */
+/** Builds plugin jars from source code, which is compiled against the plugin API and no other part of JumpMQ. */
 final class PluginJars {
     static final String MODULUS = "com.example.ModulusHashExchange";
 
     private static final Path DOCUMENT = Path.of("..", "docs", "plugins.md");
     private static final Pattern EXAMPLE = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
-    /** A type that does what its parts say. */
+    /** The source of an exchange type, with placeholders for its name, members and routing code. */
     private static final String TEMPLATE = """
             package com.example;
 
@@ -89,14 +89,14 @@ final class PluginJars {
         return manifest(Integer.toString(PluginApi.VERSION));
     }
 
-    /** The example of the document. */
+    /** The source of the example in docs/plugins.md. */
     static String example() throws IOException {
         Matcher matcher = EXAMPLE.matcher(Files.readString(DOCUMENT));
         assertThat(matcher.find()).isTrue();
         return matcher.group(1);
     }
 
-    /** Its plugin, with title and version. */
+    /** Builds the example's plugin jar, with a title and a version. */
     Path modulus(Path jar) throws IOException {
         Manifest manifest = manifest();
         manifest.getMainAttributes().put(Attributes.Name.IMPLEMENTATION_TITLE, "modulus-hash");
@@ -109,12 +109,12 @@ final class PluginJars {
         return jar(jar, manifest(), "com.example." + className, source(className, type, "", ""));
     }
 
-    /** The classes of a simple type, with more members, and this in its routing. */
+    /** Compiles a simple type with these additional members and this routing code. */
     Path source(String className, String type, String members, String routing) throws IOException {
         return compiled(className, TEMPLATE.formatted(className, type, members, routing));
     }
 
-    /** A directory with what a source compiles to. */
+    /** Compiles a source file, and returns the directory with its classes. */
     Path compiled(String className, String source) throws IOException {
         Path folder = Files.createTempDirectory(work, "compiled");
         Path file = Files.writeString(folder.resolve(className + ".java"), source);
@@ -142,7 +142,7 @@ final class PluginJars {
         return classes;
     }
 
-    /** The classes of the API alone. */
+    /** A directory with only the classes of the plugin API. */
     private Path api() throws IOException {
         Path api = work.resolve("api");
         if (Files.notExists(api)) {
@@ -158,7 +158,7 @@ final class PluginJars {
         return api;
     }
 
-    /** A jar of these classes that says it provides types, one a line. */
+    /** Builds a jar of these classes, whose service file lists {@code types}, one per line. */
     static Path jar(Path jar, Manifest manifest, String types, Path classes) throws IOException {
         try (OutputStream file = Files.newOutputStream(jar);
                 JarOutputStream out = new JarOutputStream(file, manifest);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which jars are loaded, and what those are told that cannot be. */
+/** Which jars are loaded, and the errors for those that cannot be. */
 class PluginsTest {
     @TempDir
     Path folder;
@@ -75,7 +75,7 @@ class PluginsTest {
     }
 
     @Test
-    void withoutADirectoryThereAreOnlyOurOwn() {
+    void withoutADirectoryOnlyTheBuiltInTypesExist() {
         try (Plugins plugins = Plugins.load(null)) {
             assertThat(plugins.described()).isEmpty();
             assertThat(plugins.types()).extracting(ExchangeType::name).contains("direct", "x-consistent-hash");
@@ -89,19 +89,19 @@ class PluginsTest {
     }
 
     @Test
-    void whatIsNoJarIsRefused() throws IOException {
+    void aFileThatIsNotAJarIsRefused() throws IOException {
         Files.writeString(directory.resolve("text.jar"), "some text");
         assertRefused("the plugin " + directory.resolve("text.jar") + " is not a valid jar: ");
     }
 
     @Test
-    void aLinkThatLeadsNowhereIsRefusedAndNotPassedOver() throws IOException {
+    void aBrokenSymbolicLinkIsRefusedAndNotSkipped() throws IOException {
         Files.createSymbolicLink(directory.resolve("b.jar"), directory.resolve("nowhere"));
         assertRefused("b.jar is not a regular file, perhaps a broken symbolic link");
     }
 
     @Test
-    void aJarThatIsCutOffIsRefused() throws IOException {
+    void aTruncatedJarIsRefused() throws IOException {
         Path whole = jars.modulus(folder.resolve("whole.jar"));
         byte[] bytes = Files.readAllBytes(whole);
         Files.write(directory.resolve("cut.jar"), java.util.Arrays.copyOf(bytes, bytes.length / 2));
@@ -109,7 +109,7 @@ class PluginsTest {
     }
 
     @Test
-    void aJarThatSaysNoVersionIsRefused() throws IOException {
+    void aJarWithoutAnApiVersionIsRefused() throws IOException {
         Manifest none = PluginJars.manifest();
         none.getMainAttributes().remove(new java.util.jar.Attributes.Name("JumpMQ-Plugin-Api"));
         PluginJars.jar(directory.resolve("old.jar"), none, "com.example.Old", jars.source("Old", "x-old", "", ""));
@@ -157,7 +157,7 @@ class PluginsTest {
     }
 
     @Test
-    void theServersOwnClassesAreNotThere() throws IOException {
+    void aPluginCannotSeeTheServersOwnClasses() throws IOException {
         String members = "public Peeps() throws Exception { Class.forName(\"io.jumpmq.broker.Broker\"); }";
         PluginJars.jar(
                 directory.resolve("peeps.jar"),
@@ -195,7 +195,7 @@ class PluginsTest {
     }
 
     @Test
-    void everythingThatIsWrongIsToldAtOnce() throws IOException {
+    void allProblemsAreReportedAtOnce() throws IOException {
         Files.write(directory.resolve("a.jar"), "no".getBytes(UTF_8));
         jars.simple(directory.resolve("b.jar"), "B", "x-fine");
         jars.simple(directory.resolve("c.jar"), "C", "topic");
@@ -203,7 +203,7 @@ class PluginsTest {
     }
 
     @Test
-    void whatEverybodyMayWriteToIsRefused() throws IOException {
+    void aWorldWritableJarOrDirectoryIsRefused() throws IOException {
         jars.simple(directory.resolve("a.jar"), "A", "x-a");
         Files.setPosixFilePermissions(directory.resolve("a.jar"), PosixFilePermissions.fromString("rw-rw-rw-"));
         assertRefused(directory.resolve("a.jar") + " is world-writable");

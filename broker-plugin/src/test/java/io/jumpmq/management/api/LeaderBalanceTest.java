@@ -12,7 +12,7 @@ class LeaderBalanceTest {
     private static final List<String> ALL = List.of("a", "b", "c");
 
     @Test
-    void spreadsOneNodesLeadsWithTheFewestTransfers() {
+    void spreadsTheQueuesThatOneNodeLeadsWithTheFewestTransfers() {
         Map<Integer, String> plan = LeaderBalance.plan(IntStream.range(0, 9)
                 .mapToObj(queue -> new Lead<>(queue, "a", ALL))
                 .toList());

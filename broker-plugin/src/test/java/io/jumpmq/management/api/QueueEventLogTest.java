@@ -15,7 +15,7 @@ class QueueEventLogTest {
     }
 
     @Test
-    void aFractionIsLoggedWithoutTheScaleThatItBrings() {
+    void aFractionalWeightIsLoggedWithoutItsInternalScale() {
         Assignment before = Assignment.empty(16).join("a", 1, true).join("b", 1, true);
         Assignment after = before.join("a", 100, true).join("b", 25, true);
         assertThat(QueueEventLog.describe(new QueueEvent.Reassigned(before, 1, after, 100)))

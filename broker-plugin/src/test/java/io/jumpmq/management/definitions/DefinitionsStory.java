@@ -155,7 +155,10 @@ final class DefinitionsStory extends Story {
         }
     }
 
-    /** A ring with an exclusive queue is not exported, so the new broker has one more. An import starts new epochs. */
+    /**
+     * Compares two exports. A ring with an exclusive queue is not exported, so the new broker may have an additional
+     * ring. An import starts new epochs.
+     */
     private void assertSame(JsonNode exported, JsonNode imported) {
         exported.properties().forEach(section -> {
             Set<String> actual = elements(imported.path(section.getKey()));
@@ -405,7 +408,7 @@ final class DefinitionsStory extends Story {
         }
     }
 
-    /** Some of these fields, each name at most once. */
+    /** A random selection of these fields, each name at most once. */
     private String fields(List<String> candidates) {
         Set<String> names = new LinkedHashSet<>();
         return candidates.stream()

@@ -14,13 +14,15 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a broker exports, another imports. */
+/** Another broker can import whatever a broker exports. */
 class ExportImportTest {
     private static JumpMq start() {
         return JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
     }
 
-    /** A ring with an exchange and a queue, on a broker with more queues than it may get now. */
+    /**
+     * An export of a ring with an exchange and a queue, from a broker that has more queues than its limit now allows.
+     */
     private static String restrictedAfterwards() {
         try (JumpMq broker = start()) {
             Api api = Api.of(broker);
@@ -134,7 +136,7 @@ class ExportImportTest {
                 assertThat(importAnew(broker, export)).doesNotContain("encoded_arguments");
 
                 assertThat(matches(broker, arguments)).as(export).isEqualTo(matched);
-                channel.queueBind("q", "q", "", arguments); // The same binding, so it adds none.
+                channel.queueBind("q", "q", "", arguments); // This equals the imported binding, so it adds none.
                 assertThat(Api.of(broker).get("definitions/%2f").json()).isEqualTo(Api.json(export));
             }
         }

@@ -112,7 +112,7 @@ class ImportReportTest {
     }
 
     @Test
-    void ctlNamesThemAndFails() {
+    void ctlNamesTheSkippedElementsAndFails() {
         CommandLineRun run = ctl(PARTIAL);
         assertThat(run.code()).isEqualTo(65);
         assertThat(run.out()).contains("queue 'jobs' in vhost '/'").doesNotContain("Success", "All of it");
@@ -120,7 +120,7 @@ class ImportReportTest {
     }
 
     @Test
-    void theLogNamesThemAtAStart() {
+    void theLogNamesTheSkippedElementsAtStartup() {
         builder().definitions(PARTIAL.getBytes(UTF_8)).start().close();
         assertThat(log.list)
                 .extracting(ILoggingEvent::getFormattedMessage)

@@ -20,7 +20,7 @@ class ChunkedBufferTest {
     }
 
     @Test
-    void whatIsWrittenIsThere() {
+    void theBufferReturnsTheBytesThatWereWritten() {
         byte[] noise = noise(BYTES / 2);
         ChunkedBuffer pieces = new ChunkedBuffer(memory);
         for (int at = 0; at < noise.length; at += 999) {
@@ -36,7 +36,7 @@ class ChunkedBufferTest {
     }
 
     @Test
-    void moreThanThereIsMemoryForIsRefusedUntilOthersAreDone() {
+    void aWriteBeyondTheMemoryLimitIsRefusedUntilAnotherBufferIsReleased() {
         ChunkedBuffer first = new ChunkedBuffer(memory);
         first.write(noise(BYTES), 0, BYTES);
         ChunkedBuffer second = new ChunkedBuffer(memory);
@@ -51,7 +51,7 @@ class ChunkedBufferTest {
     }
 
     @Test
-    void aLittleIsAlwaysThere() {
+    void aSmallWriteSucceedsEvenWhenTheMemoryIsUsedUp() {
         new ChunkedBuffer(memory).write(noise(BYTES), 0, BYTES);
         assertThatCode(() -> new ChunkedBuffer(memory).write(noise(1_000), 0, 1_000))
                 .doesNotThrowAnyException();

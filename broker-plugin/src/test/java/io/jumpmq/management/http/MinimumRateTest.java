@@ -10,19 +10,19 @@ class MinimumRateTest {
     private final MinimumRate pace = new MinimumRate(START);
 
     @Test
-    void atFirstNothingNeedCome() {
+    void noBytesAreRequiredDuringTheGracePeriod() {
         assertThat(pace.isTooSlow(0, START + MinimumRate.GRACE_MILLIS)).isFalse();
         assertThat(pace.isTooSlow(0, START + MinimumRate.GRACE_MILLIS + 1)).isTrue();
     }
 
     @Test
-    void aByteNowAndThenIsTooLittle() {
+    void oneByteASecondIsTooSlow() {
         assertThat(pace.isTooSlow(MinimumRate.GRACE_MILLIS / 1_000, START + MinimumRate.GRACE_MILLIS + 1))
                 .isTrue();
     }
 
     @Test
-    void whoeverSendsSteadilyMayTakeLong() {
+    void aTransferAtTheMinimumRateNeverTimesOut() {
         for (long seconds = 0; seconds < 3_600; seconds++) {
             assertThat(pace.isTooSlow(seconds * 1_000 * MinimumRate.MIN_BYTES_PER_MILLI, START + seconds * 1_000))
                     .isFalse();

@@ -16,7 +16,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void aNodeThatIsRevivedInAMinorityPausesStill() {
+    void aNodeThatIsRevivedInAMinorityStaysPaused() {
         availability.pauseInMinority(true);
         availability.drain();
         availability.revive();

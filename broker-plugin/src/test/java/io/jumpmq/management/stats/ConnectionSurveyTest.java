@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 class ConnectionSurveyTest {
     private static final InetSocketAddress NOWHERE = new InetSocketAddress(0);
 
-    /** Tells as its user in which turn it was asked. Every fifth has ended. */
+    /**
+     * A connection that reports, as its user name, the loop turn in which it was described. Every fifth one is closed.
+     */
     private record Asked(int number, Loop loop) implements Connections.Live {
         @Override
         public @Nullable ConnectionInfo describe() {
@@ -49,7 +51,7 @@ class ConnectionSurveyTest {
     }
 
     @Test
-    void eachOpenConnectionIsToldOnceAndFewInATurn() {
+    void eachOpenConnectionIsDescribedOnceInSmallBatches() {
         List<ConnectionInfo> told = new ArrayList<>();
         try (EventLoops loops = new EventLoops(2, SteadyClock.ofMachine(), defect -> {})) {
             ConnectionSurvey.forEach(

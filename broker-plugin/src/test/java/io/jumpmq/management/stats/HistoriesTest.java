@@ -13,7 +13,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What single objects were is told as it was, and takes no more memory than it may. */
+/** The histories of single objects return the recorded values, and stay within their memory limit. */
 class HistoriesTest {
     private static final long START = 1_700_000_040_000L;
     private static final int STEP = 5_000;
@@ -37,7 +37,7 @@ class HistoriesTest {
     }
 
     @Test
-    void samplesAreWhatWasCounted() {
+    void samplesMatchTheRecordedValues() {
         Histories histories = new Histories(1 << 20);
         long[] counted = {0, 0, 0, 0, 3, 3, 4, 4, 4, 4, 4, 9};
         for (int i = 0; i < counted.length; i++) {
@@ -51,7 +51,7 @@ class HistoriesTest {
     }
 
     @Test
-    void moreThanTenMinutesAreToldByTheMinuteForAnHour() {
+    void rangesOverTenMinutesHaveOneSampleAMinuteForUpToAnHour() {
         Histories histories = new Histories(1 << 20);
         for (int i = 0; i <= 2 * 720; i++) {
             histories.add("q", START + (long) i * STEP, i);
@@ -62,7 +62,7 @@ class HistoriesTest {
     }
 
     @Test
-    void theTimeBeforeAFirstChangeIsToldByTheMinuteToo() {
+    void theTimeBeforeTheFirstChangeAlsoHasOneSampleAMinute() {
         Histories histories = new Histories(1 << 20);
         for (int i = 0; i <= 48; i++) {
             histories.add("q", START + (long) i * STEP, i < 30 ? 5 : 6);
@@ -98,7 +98,7 @@ class HistoriesTest {
     }
 
     @Test
-    void randomHistoriesAreToldAsTheyWere() {
+    void randomHistoriesAreReturnedExactly() {
         for (long seed = 0; seed < 200; seed++) {
             Random random = new Random(seed);
             Histories histories = new Histories(1 << 20);
@@ -147,7 +147,7 @@ class HistoriesTest {
     }
 
     @Test
-    void whatDoesNothingTakesNoRoom() {
+    void anIdleObjectUsesNoFurtherMemory() {
         Histories histories = new Histories(1 << 20);
         histories.add("q", START, 5);
         long atFirst = histories.bytes();

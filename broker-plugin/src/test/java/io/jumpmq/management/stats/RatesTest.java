@@ -25,7 +25,7 @@ class RatesTest {
     }
 
     @Test
-    void whatASampleHasNotSeenIsForgotten() {
+    void keysThatASampleLeavesOutAreForgotten() {
         sample(1_000, 10);
         sample(6_000, 10);
 
@@ -35,7 +35,7 @@ class RatesTest {
     }
 
     @Test
-    void idleIsWhoHasNotChangedSinceTheSampleBefore() {
+    void anObjectIsIdleIfItHasNotChangedSinceThePreviousSample() {
         assertThat(rates.idleSince(CHANNEL)).isNull();
         sample(-9_000, 10, 0);
         assertThat(rates.idleSince(CHANNEL)).isNull();
