@@ -102,7 +102,7 @@ class DeclarationPathTest implements CatalogRecorder {
     }
 
     @Test
-    void aQueueThatExpiresStartsItsClock() {
+    void aQueueWithAnExpiryStartsItsTimer() {
         declare(Map.of("x-expires", 1_000L));
         clientThread.runTasks();
 
@@ -110,7 +110,7 @@ class DeclarationPathTest implements CatalogRecorder {
     }
 
     @Test
-    void anAnswerDoesNotOvertakeWhatItsTurnHasSent() {
+    void anAnswerLeavesAfterTheMessagesOfItsTurn() {
         disk = flushed -> {
             catalog.send(client, received::add, "effect");
             flushed.run();

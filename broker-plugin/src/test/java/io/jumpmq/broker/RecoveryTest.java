@@ -22,7 +22,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What was recorded and makes no sense is refused at the start, by its number and its name. */
+/** A stored change that cannot be applied fails the start, with an error that gives its number and its name. */
 class RecoveryTest {
     private static final LoopThread NO_THREAD = new LoopThread() {
         @Override
@@ -74,7 +74,7 @@ class RecoveryTest {
     }
 
     @Test
-    void aRingBeyondItsLimit() {
+    void aStoredRingBeyondItsLimitFailsTheStart() {
         int max = Ring.MAX_BUCKETS / Ring.MAX_WEIGHT;
         recover(ringOf(max));
         assertThatThrownBy(() -> recover(ringOf(max + 1)))
@@ -86,7 +86,7 @@ class RecoveryTest {
     }
 
     @Test
-    void aBindingToNowhere() {
+    void aStoredBindingToAMissingDestinationFailsTheStart() {
         List<Change> changes = ringOf(1);
         changes.add(new Change.BindingAdded("/", "ch", DestinationKind.QUEUE, "gone", "1", FieldTable.EMPTY));
         assertThatThrownBy(() -> recover(changes))

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
-/** What is counted is never more than its limit, and nothing is kept of what is gone. */
+/** A count never exceeds its limit, and a name whose count is zero takes no memory. */
 class TallyTest {
     private final Tally tally = new Tally();
 
     @Test
-    void thereAreNoMoreThanMayBe() {
+    void aCountNeverExceedsItsLimit() {
         OptionalInt two = OptionalInt.of(2);
         assertThat(tally.add("a", two)).isTrue();
         assertThat(tally.add("a", two)).isTrue();

@@ -1,12 +1,12 @@
 package io.jumpmq.cluster;
 
-/** Is told what came of something that a node was asked for, if anything does. */
+/** Receives the result of a request to a node, if there ever is one. */
 interface Answer<T> {
     void answered(T result);
 
     void failed();
 
-    /** Nobody waits for it. */
+    /** An answer that is ignored. */
     static <T> Answer<T> ignored() {
         return new Answer<>() {
             @Override

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A queue with many times its node's memory, which expires or is hoarded while something else goes wrong. */
+/**
+ * A queue with many times its node's memory, whose messages expire or stay unacknowledged while something else goes
+ * wrong.
+ */
 class BacklogTest {
     private static final long SEED = 20_261_225;
     private static final int CHANNEL = 1;
@@ -43,7 +46,7 @@ class BacklogTest {
 
     @ParameterizedTest(name = "on the same node: {0}")
     @ValueSource(booleans = {false, true})
-    void whatExpiresStaysOnDiskWhileItsDeadLettersHaveNoRoom(boolean isLocal) {
+    void expiredMessagesStayOnDiskWhileTheirDeadLettersHaveNoCredit(boolean isLocal) {
         ClusteredNode target = isLocal ? home : other;
         fillToExpireInto(target);
         memory(target).limit(0);
@@ -65,7 +68,7 @@ class BacklogTest {
 
     @ParameterizedTest(name = "on the same node: {0}")
     @ValueSource(booleans = {false, true})
-    void anAlarmKeepsNoDeadLettersFromWhoWaitsForThem(boolean isLocal) {
+    void anAlarmDoesNotKeepDeadLettersFromAWaitingConsumer(boolean isLocal) {
         ClusteredNode target = isLocal ? home : other;
         fillToExpireInto(target);
         connect(target)
@@ -80,7 +83,7 @@ class BacklogTest {
     }
 
     @Test
-    void aQueueDoesNotExpireBeforeClientsCanCome() {
+    void aQueueDoesNotExpireBeforeClientsCanConnect() {
         declare(home, "q", Map.of("x-expires", 5_000));
         home.broker().broker().queues().suspendExpiry();
         cluster.run(8_000);
@@ -93,7 +96,7 @@ class BacklogTest {
     }
 
     @Test
-    void whatExpiresIsNotLoadedFasterThanItIsSentOn() {
+    void expiredMessagesAreLoadedNoFasterThanTheyAreForwarded() {
         fillToExpireInto(other);
 
         cluster.await("all dead letters", PATIENCE_MILLIS, () -> {
@@ -157,7 +160,7 @@ class BacklogTest {
     }
 
     @Test
-    void creditWaitsForAMessageThatIsTooLargeToBeKeptAtHand() {
+    void creditWaitsForAMessageThatIsTooLargeToStayInMemory() {
         declare(home, "q", Map.of());
         SimulatedClient client = connect(home);
         for (int i = 0; i < 3; i++) {
@@ -172,7 +175,7 @@ class BacklogTest {
     }
 
     @Test
-    void aBacklogIsReadOnceThoughLittleOfItMayBeAtHand() {
+    void aBacklogIsReadOnceAlthoughLittleOfItFitsInMemory() {
         declare(home, "q", Map.of());
         publish(MESSAGES);
         SimulatedClient client = connect(home);
@@ -188,7 +191,7 @@ class BacklogTest {
     }
 
     @Test
-    void placesOfMessagesOnDiskCountAsMemory() throws IOException {
+    void theIndexOfPagedOutMessagesCountsAsMemory() throws IOException {
         declare(home, "q", Map.of());
         SimulatedClient client = connect(home);
         for (int i = 0; i < 10_000; i++) {
@@ -202,7 +205,7 @@ class BacklogTest {
     }
 
     @Test
-    void theFirehoseSendsNothingToANodeThatCanTakeNoMore() {
+    void theFirehoseSendsNothingToAnOverloadedNode() {
         declare(home, "q", Map.of());
         declare(other, "trace", Map.of());
         connect(other).send(CHANNEL, new Method.QueueBind("trace", "amq.rabbitmq.trace", "#", false, FieldTable.EMPTY));
@@ -217,7 +220,7 @@ class BacklogTest {
     }
 
     @Test
-    void aQueueThatExpiresWithoutAMajorityGoesWhenThereIsOneAgain() throws IOException {
+    void aQueueThatExpiresWithoutAMajorityIsDeletedWhenItReturns() throws IOException {
         declare(home, "q", Map.of("x-expires", TTL_MILLIS));
         other.crash();
         third.crash();

@@ -86,7 +86,7 @@ class ChainedWaitsTest extends SimulatedRing {
     }
 
     @Test
-    void allDrainsOfAStalledQueueTimeOutTogether() throws IOException {
+    void allWaitsForAStalledQueueTimeOutTogether() throws IOException {
         start(Map.of());
         QUEUES.subList(1, QUEUES.size()).forEach(this::bind);
 

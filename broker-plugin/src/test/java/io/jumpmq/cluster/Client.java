@@ -3,7 +3,10 @@ package io.jumpmq.cluster;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** Appends and reads, one after the other. What fails or takes too long is asked again of another node, under the same request id. */
+/**
+ * A client that appends and reads, one operation at a time. It repeats a failed or slow operation on another node, with
+ * the same request id.
+ */
 final class Client {
     private static final int MAX_PAUSE_MILLIS = 200;
     private static final int MAX_WAIT_MILLIS = 2500;
@@ -67,7 +70,7 @@ final class Client {
         }
     }
 
-    /** One try at an operation. When it takes too long there is another, and either may be answered. */
+    /** One attempt at an operation. After a timeout another attempt starts, and either may be answered. */
     private final class Attempt<T> implements Answer<T> {
         private final int operation;
         private final Consumer<T> told;

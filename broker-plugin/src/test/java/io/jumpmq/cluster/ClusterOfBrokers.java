@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Whole brokers that agree on one catalog, on one thread and one seed. */
+/** A simulated cluster of whole brokers, on one thread and one seed. */
 final class ClusterOfBrokers {
     private static final int STEP_MILLIS = 20;
 
@@ -28,7 +28,7 @@ final class ClusterOfBrokers {
     private final RingInvariants rings = new RingInvariants(invariants::violated);
     private final LogHistory history = new LogHistory();
 
-    /** Few, so that whoever is away comes back by a snapshot. */
+    /** This is small, so that a node that was away catches up by a snapshot. */
     private final int commitsPerSnapshot;
 
     private final Set<Flaw> flaws;
@@ -83,7 +83,7 @@ final class ClusterOfBrokers {
         return simulation.nowMillis();
     }
 
-    /** One more machine: the first founds the cluster, the others join it. */
+    /** Adds a machine. The first founds the cluster, and the others join it. */
     ClusteredNode add() throws IOException {
         return add(node -> {});
     }
@@ -98,7 +98,7 @@ final class ClusterOfBrokers {
         return node;
     }
 
-    /** Three machines with a vote each; the first of them. */
+    /** Adds three voting nodes, and returns the first. */
     ClusteredNode addThree() throws IOException {
         ClusteredNode first = add();
         run(2_000);
@@ -117,7 +117,7 @@ final class ClusterOfBrokers {
         node.start(node.place() == 1 ? null : () -> nodes.get(nodes.get(0) == node ? 1 : 0));
     }
 
-    /** A machine that is lost for good. */
+    /** Removes a machine permanently. */
     void lose(ClusteredNode node) {
         node.crash();
         nodes.remove(node);
@@ -185,7 +185,7 @@ final class ClusterOfBrokers {
         return text.toString();
     }
 
-    /** A node's catalog, without what only tells how far it has come. */
+    /** A node's catalog, without the records that only track its position in the log. */
     static List<String> content(ClusteredNode node) {
         return node.broker().broker().catalog().snapshot().stream()
                 .filter(change -> !(change instanceof Change.LogApplied))

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three brokers that are a cluster, and what becomes of it. */
+/** Catalog replication and membership changes in a simulated cluster of three brokers. */
 class ClusterOfBrokersTest {
     private static final FieldTable AWAIT_ALL = FieldTable.of(Map.of("x-await", "all"));
 
@@ -113,9 +113,9 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoHasJoinedKnowsAllAndIsKnownBeforeTheNextTick() throws IOException {
+    void aNewMemberKnowsAllMembersAndIsKnownBeforeTheNextTick() throws IOException {
         for (int size = 4; size <= 6; size++) {
-            cluster.run(170); // Each at another time between two ticks.
+            cluster.run(170); // Each node joins at a different time between two ticks.
             ClusteredNode joiner = cluster.add();
             cluster.await("it has begun", 20_000, joiner::hasBegun);
             assertThat(joiner.cluster().members()).hasSize(size);
@@ -125,7 +125,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whatIsAskedForAnywhereIsEverywhere() {
+    void aChangeOnAnyNodeReachesAllNodes() {
         await(declare(second, "q2", FieldTable.EMPTY));
         await(declare(third, "q3", FieldTable.EMPTY));
         await(bind(second, "q1", 10));
@@ -137,9 +137,9 @@ class ClusterOfBrokersTest {
         assertThat(first.cluster().members()).allMatch(member -> member.alarms().isEmpty());
     }
 
-    /** What an entry noted of the rings is not to be noted again, by a start that finds a part of what came after it. */
+    /** A start that finds part of a later entry must not take an earlier entry's ring digest again. */
     @Test
-    void aNodeStartsAgainBehindASequenceThatWasRefusedInTheMiddle() throws IOException {
+    void aNodeRestartsAfterASequenceThatWasRefusedInTheMiddle() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         Broker broker = second.broker().broker();
@@ -164,7 +164,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverWantsItIsAnsweredWhenAllHaveIt() {
+    void awaitAllAnswersWhenAllNodesHaveTheChange() {
         for (int i = 0; i < 20; i++) {
             String name = "all-" + i;
             CompletableFuture<?> declared = declare(third, name, AWAIT_ALL);
@@ -181,7 +181,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverWaitsForAllIsToldWhoIsBehind() {
+    void awaitAllNamesTheNodesThatAreBehind() {
         cutOff(third);
         CompletableFuture<?> declared = declare(first, "q", AWAIT_ALL);
         cluster.await("an answer", 15_000, declared::isDone);
@@ -191,7 +191,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void fewNodesRefuseAtOnceAndRouteOn() {
+    void aMinorityRefusesChangesAtOnceAndKeepsRouting() {
         cutOff(third);
         cluster.run(8_000);
         CompletableFuture<?> refused = declare(third, "q", FieldTable.EMPTY);
@@ -210,7 +210,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void fewNodesDoNotCallUndoneWhatTheyHaveNotHeardOf() {
+    void aMinorityDoesNotConfirmTheRemovalOfAnObjectThatItDoesNotKnow() {
         cutOff(third);
         cluster.run(8_000);
         await(bind(first, "q1", 10));
@@ -228,8 +228,8 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverReachesAllButTheLeaderSaysSo() {
-        cluster.run(1_000); // All know who has a vote.
+    void aNodeThatReachesAllButTheLeaderSaysSo() {
+        cluster.run(1_000); // This lets all nodes learn who the voters are.
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         ClusteredNode other = leader == second ? third : second;
         cluster.network().cut(leader.place(), other.place());
@@ -242,7 +242,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverHasNoRoomForWhatOthersAgreeOnRefusesAtOnce() {
+    void aNodeWithAFullDiskRefusesChangesAtOnce() {
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         ClusteredNode full = leader == third ? second : third;
         full.room(0);
@@ -309,7 +309,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverIsForgottenLeavesWithWhatIsHis() {
+    void aForgottenNodeLosesItsQueues() {
         await(declare(third, "his", FieldTable.EMPTY));
         await(bind(first, "his", 5));
         third.crash();
@@ -332,7 +332,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverWasForgottenWhileItWasDownIsTold() throws IOException {
+    void aNodeThatWasForgottenWhileDownLearnsOfIt() throws IOException {
         NodeId id = third.cluster().self();
         third.crash();
         forget(third, id);
@@ -345,7 +345,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverWasForgottenWhileItWasCutOffIsTold() {
+    void aNodeThatWasForgottenWhileCutOffLearnsOfIt() {
         cutOff(third);
         cluster.run(6_000);
         forget(third, third.cluster().self());
@@ -359,7 +359,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void nobodyLooksForWhoeverWasForgotten() {
+    void noNodeConnectsToAForgottenNode() {
         NodeId gone = second.cluster().self();
         second.crash();
         forget(second, gone);
@@ -368,7 +368,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverLeavesIsNotToldThatItWasForgotten() {
+    void aNodeThatLeavesIsNotReportedAsForgotten() {
         await(third.cluster().forget(third.cluster().self()));
         cluster.run(3_000);
         assertThat(third.clusterNode().forgotten()).isNotDone();
@@ -401,7 +401,7 @@ class ClusterOfBrokersTest {
                     .findFirst()
                     .orElseThrow();
             await(leaving.cluster().forget(leaving.id()));
-            leaving.crash(); // As its process does, as soon as it is answered.
+            leaving.crash(); // The real process also stops as soon as it has the answer.
             nodes.remove(leaving);
             cluster.run(5_000);
             await(declare(nodes.get(0), "of " + nodes.size(), FieldTable.EMPTY));
@@ -412,7 +412,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void whoeverIsAskedHasAnotherLead() {
+    void anyNodeCanTransferLeadership() {
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         ClusteredNode next = leader == second ? third : second;
         ClusteredNode asked = leader == first ? next : first;
@@ -421,7 +421,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void nobodyLeavesWhomTheMajorityNeeds() {
+    void aNodeThatTheMajorityNeedsCannotLeave() {
         third.crash();
         cluster.run(8_000);
         assertThatThrownBy(() -> await(second.cluster().forget(second.cluster().self())))
@@ -430,7 +430,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void anElectionMakesNoMinority() {
+    void anElectionDoesNotCountAsAMinority() {
         assertThat(cluster.leader()).isSameAs(first);
         cluster.run(1_000);
         first.crash();

@@ -37,14 +37,16 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seed's story of a cluster of whole brokers: clients of all nodes declare, delete, bind, unbind and give weights while nodes join and leave,
- * are killed and start again, lose power within a write, disks fill up, clocks jump, leaders hand over, and the network is slow, or cut in one
- * way or both. {@link RaftInvariants} and {@link RingInvariants} hold all the time. Then peace, in which all has to come together:
+ * One seed's story of a cluster of whole brokers. Clients of all nodes declare, delete, bind, unbind and set weights.
+ * Meanwhile nodes join and leave, are killed and restart, and lose power within a write; disks fill up, clocks jump,
+ * leaders hand over, and the network is slow or cut in one or both directions. {@link RaftInvariants} and {@link
+ * RingInvariants} hold all the time. Then the faults end, and the cluster must converge:
  *
  * <ul>
- *   <li>everybody is answered, and what was refused has not been done;
- *   <li>all nodes have decided the same in the same order, which fits the order in which clients asked and were answered;
- *   <li>all catalogs are equal, and each key goes to the same queue everywhere.
+ * <li>every request is answered, and no refused one has taken effect;
+ * <li>all nodes have decided the same in the same order, which is consistent with the order of the clients' requests
+ *     and answers;
+ * <li>all catalogs are equal, and each key goes to the same queue everywhere.
  * </ul>
  */
 final class ClusterStory extends Story {
@@ -60,13 +62,16 @@ final class ClusterStory extends Story {
     private final List<Operation> operations = new ArrayList<>();
     private final Map<String, Long> answeredMillis = new HashMap<>();
 
-    /** Queues that were declared in the middle of much else, and whether that was done: nothing else touches them. */
+    /**
+     * The queues that were declared within a sequence of commands, and whether that succeeded. No other event touches
+     * them.
+     */
     private final Map<String, Boolean> inSequence = new HashMap<>();
 
     /** One machine of a story may be lost for good. */
     private @Nullable NodeId lost;
 
-    /** Completed with a node that was asked to leave, when it has its answer; null: none is leaving. */
+    /** Completes with a leaving node when it has its answer; null if no node is leaving. */
     private @Nullable CompletableFuture<ClusteredNode> leaving;
 
     ClusterStory(long seed, Set<Flaw> flaws) {
@@ -103,7 +108,7 @@ final class ClusterStory extends Story {
         counts.add("entries", cluster.invariants().applied());
     }
 
-    // What happens.
+    // Events.
 
     private ClusteredNode any() {
         return cluster.nodes().get(random.nextInt(cluster.nodes().size()));
@@ -183,7 +188,7 @@ final class ClusterStory extends Story {
         }
     }
 
-    /** It never comes back, and the others, who are a majority without it, forget it when they can. */
+    /** The node never returns. The others are a majority without it, and forget it when they can. */
     private void lose(ClusteredNode node) {
         if (lost == null && node.hasBegun() && cluster.nodes().stream().allMatch(ClusterStory::seesThreeVotes)) {
             trace("lose " + node.name());
@@ -202,7 +207,7 @@ final class ClusterStory extends Story {
         leaving = answer.handle((unused, failure) -> node);
     }
 
-    /** Whatever it was answered: if it is still a member, it is a lost one. */
+    /** Stops a node that has asked to leave. If it is still a member, it counts as lost. */
     private void endWhoHasLeft() {
         if (leaving != null && leaving.isDone()) {
             cluster.lose(leaving.join());
@@ -210,7 +215,7 @@ final class ClusterStory extends Story {
         }
     }
 
-    /** What a single node sees may not be agreed on yet. */
+    /** One node's view of the voters may not be committed yet. */
     private static boolean seesThreeVotes(ClusteredNode node) {
         return !node.isUp()
                 || node.cluster().members().stream()
@@ -219,7 +224,7 @@ final class ClusterStory extends Story {
                         >= 3;
     }
 
-    /** Asks until it is done: an answer may be lost, and the node be forgotten all the same. */
+    /** Repeats the request until it succeeds, because the node may have been forgotten although the answer was lost. */
     private void forgetLost() {
         NodeId gone = lost;
         for (int i = 0; gone != null && isMember(gone); i++) {
@@ -235,7 +240,7 @@ final class ClusterStory extends Story {
                 .anyMatch(each -> each.broker().broker().catalog().cluster().member(node) != null);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It may fail.
+    @SuppressWarnings("FutureReturnValueIgnored") // The request may fail, and is then repeated.
     private static void transfer(ClusteredNode by, ClusteredNode to) {
         if (by.isUp() && to.isUp()) {
             NodeId successor = to.cluster().self();
@@ -256,7 +261,10 @@ final class ClusterStory extends Story {
         node.owes(answer);
     }
 
-    /** As a client that does not wait for answers: one of its commands is refused, and what comes after that must not be done. */
+    /**
+     * Pipelines commands as a client with no-wait does. One of them is refused, and the later ones must not take
+     * effect.
+     */
     private void askEach(ClusteredNode node, String queue, int weight) {
         Broker broker = node.broker().broker();
         String mark = "operation " + operations.size();
@@ -372,7 +380,7 @@ final class ClusterStory extends Story {
                 VHOST, RING, DestinationKind.QUEUE, queue, Integer.toString(weight), FieldTable.EMPTY, connection);
     }
 
-    /** A queue with several bindings goes with all of them, in the same order everywhere. */
+    /** Deleting a queue with several bindings must remove them in the same order on every node. */
     private static Command bindTo(String exchange, String queue, Broker broker) {
         return new Command.Bind(
                 VHOST, exchange, DestinationKind.QUEUE, queue, "key", FieldTable.EMPTY, broker.operator());
@@ -412,8 +420,9 @@ final class ClusterStory extends Story {
         cluster.await("the first has its catalog back", 60_000, cluster.nodes().get(0)::hasBegun);
         forgetLost();
         cluster.await("all are the same", 60_000, this::haveConverged);
-        cluster.run(2_000); // So that rings are compared.
-        // What a node has last heard over a link that is half open stands until that is found silent.
+        cluster.run(
+                2_000); // This gives the nodes time to compare rings. A status from a half-open link stays until the
+                        // link times out.
         cluster.await("nobody knows of an alarm", 2 * Links.SILENCE_MILLIS, this::isFreeOfAlarms);
     }
 
@@ -436,7 +445,7 @@ final class ClusterStory extends Story {
         for (ClusteredNode node : cluster.nodes()) {
             Catalog catalog = node.broker().broker().catalog();
             inSequence.forEach((queue, isDone) -> {
-                if (lost == null || !isDone) { // What was at home on a lost node is gone.
+                if (lost == null || !isDone) { // The queues of a lost node are deleted.
                     assertThat(queue(catalog, queue) != null).as(queue).isEqualTo(isDone);
                 }
             });
@@ -472,7 +481,10 @@ final class ClusterStory extends Story {
         return member == null ? "nowhere" : member.destination().name();
     }
 
-    /** What clients were told fits the log: done or not, and whoever was answered before another asked comes before him. */
+    /**
+     * The clients' answers must match the log: in whether each request took effect, and in that a request that was
+     * answered before another began precedes it.
+     */
     private void checkOrder() {
         List<Operation> byAnswer = new ArrayList<>();
         for (Operation one : operations) {

@@ -6,22 +6,22 @@ import io.jumpmq.simulation.Seeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Many a {@link ClusterStory}. */
+/** Runs {@link ClusterStory} with many seeds. */
 class ClusterStoryTest {
     @Test
-    void allNodesComeToTheSame() {
+    void allNodesConverge() {
         run(Seeds.from(Long.getLong("cluster.seed", 1), Integer.getInteger("cluster.seeds", 30)));
     }
 
     @Test
     @Tag("sweep")
-    void allNodesComeToTheSameWithMoreSeeds() {
+    void allNodesConvergeWithMoreSeeds() {
         run(Seeds.from(31, 80));
     }
 
     @Test
     @Tag("long")
-    void allNodesComeToTheSameInTheLongRun() {
+    void allNodesConvergeInTheLongRun() {
         run(Seeds.from(100_000, 10_000));
     }
 

@@ -43,7 +43,7 @@ class ClusterUnderLoadTest {
     private final List<Client> clients = new ArrayList<>();
     private int clientsSeen;
 
-    /** Publishes with ever the same keys, and drains queues in the end. */
+    /** Publishes with a fixed set of keys, and empties the queues at the end. */
     private final class Client implements SimulatedClient.Listener {
         private final int number = ++clientsSeen;
         private final ClusteredNode node;
@@ -119,7 +119,7 @@ class ClusterUnderLoadTest {
                             node.broker().broker().operator()));
         }
 
-        /** Three nodes, each the home of two queues of one ring. */
+        /** Starts three nodes, each of which leads two queues of one ring. */
         void begin() throws IOException {
             ClusteredNode first = cluster.addThree();
             Broker broker = first.broker().broker();
@@ -160,7 +160,7 @@ class ClusterUnderLoadTest {
             }
         }
 
-        /** What each queue has, told by any node. */
+        /** Fetches the messages of each queue, through any node. */
         Map<String, List<String>> drain() {
             Map<String, List<String>> all = new HashMap<>();
             for (int i = 0; i < QUEUES; i++) {
@@ -254,9 +254,9 @@ class ClusterUnderLoadTest {
                 .get(0);
     }
 
-    /** Asks a queue of one node by way of another, and is answered by a third. */
+    /** Sends a request to a queue on one node through another, and a third node replies. */
     @Test
-    void aDirectReplyFindsWhoeverAsked() throws IOException {
+    void aDirectReplyReachesTheRequesterOnAnotherNode() throws IOException {
         Story story = new Story(6);
         story.begin();
         List<String> replies = new ArrayList<>();

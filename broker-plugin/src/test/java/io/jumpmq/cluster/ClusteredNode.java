@@ -38,7 +38,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A machine of a simulated cluster: disks that outlive its processes, and perhaps a process, a whole broker. */
+/** A machine of a simulated cluster: disks that outlive its processes, and a broker process while it runs. */
 final class ClusteredNode {
     private static final long MEMORY_BYTES = 1 << 20;
     private static final long RETRY_MILLIS = 500;
@@ -95,12 +95,12 @@ final class ClusteredNode {
         return id;
     }
 
-    /** Whether it takes part, and what its earlier lives left is gone. */
+    /** Whether it has joined, and the transient objects of its earlier incarnations are deleted. */
     boolean hasBegun() {
         return run != null && run.begun;
     }
 
-    /** Somebody who waits for an answer of this process hears of its end. */
+    /** Registers an answer that fails if this process ends. */
     void owes(CompletableFuture<?> answer) {
         running().owed.add(answer);
     }
@@ -126,9 +126,9 @@ final class ClusteredNode {
     }
 
     /**
-     * Starts on what its disks have; a new one founds a cluster, or joins that of a member.
+     * Starts from its disks. A new node founds a cluster, or joins that of a member.
      *
-     * @param member whom to ask each time that it tries; null: it founds
+     * @param member supplies the member to ask at each attempt; null to found a cluster
      */
     void start(@Nullable Supplier<ClusteredNode> member) throws IOException {
         Run started = new Run();
@@ -177,12 +177,12 @@ final class ClusteredNode {
         return run != null && run.paused;
     }
 
-    /** How much more its disk takes. */
+    /** Sets the free space of its disk. */
     void room(long bytes) {
         disks.room(bytes);
     }
 
-    /** Whether its disk has failed, or had no room for a snapshot: that ends a process. */
+    /** Whether its disk has failed or had no space for a snapshot, either of which ends a process. */
     boolean hasFailedToWrite() {
         return disks.hasFailed() || (disks.isLimited() && broker().isBroken());
     }
@@ -277,13 +277,13 @@ final class ClusteredNode {
             later(cluster.join("node-" + member.get().place, 1, raftStore), this::release, () -> join(cluster, member));
         }
 
-        /** What its earlier lives left goes when the others agree. */
+        /** Asks the cluster to delete the transient objects of its earlier incarnations. */
         private void release() {
             later(storage.cluster().recordStart(node.broker(), storage.messages()), () -> begun = true, this::release);
         }
 
-        /** Does something when an answer has come, or something else soon when it was none. */
-        @SuppressWarnings("FutureReturnValueIgnored") // Both ends are seen to.
+        /** Runs one action after a success, or another soon after a failure. */
+        @SuppressWarnings("FutureReturnValueIgnored") // Both outcomes are handled.
         private void later(CompletableFuture<?> answer, Runnable next, Runnable again) {
             answer.whenComplete((unused, failure) -> {
                 if (run == this) {
@@ -295,7 +295,7 @@ final class ClusteredNode {
         }
     }
 
-    /** The node's disks, and the cluster's log in the place of its own. */
+    /** The node's disks, with the cluster's log in place of the standalone journal. */
     private final class Storage implements NodeStorage {
         private final NodeStorage opened;
         private final Links its;

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** How values are written in the frames of links. Whatever comes is read without any other exception than the protocol's own. */
+/** Encodes the values in link frames. Malformed input causes only a {@link LinkException}. */
 final class Fields {
     private static final int MAX_TEXT_BYTES = 1_000;
 
@@ -34,14 +34,14 @@ final class Fields {
         return uuid.equals(new UUID(0, 0)) ? null : uuid;
     }
 
-    /** Cut off where it is longer than anybody reads. */
+    /** Writes a text, cut to the length that readers accept. */
     static void writeText(ByteBuf out, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         byte[] kept = bytes.length <= MAX_TEXT_BYTES ? bytes : Arrays.copyOf(bytes, MAX_TEXT_BYTES);
         out.writeShort(kept.length).writeBytes(kept);
     }
 
-    /** Whatever was sent, it takes no other line's place in a log. */
+    /** Reads a text, and replaces control characters so that it cannot forge a log line. */
     static String readText(ByteBuf in) throws LinkException {
         require(in.readableBytes() >= 2, "truncated or oversized text field");
         int length = in.readUnsignedShort();

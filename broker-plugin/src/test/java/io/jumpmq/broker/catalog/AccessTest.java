@@ -37,7 +37,7 @@ class AccessTest {
     }
 
     @Test
-    void whatIsSoAlreadyChangesNothing() {
+    void aRepeatedCommandChangesNothing() {
         catalog.run(new Command.PutUser("ann", SECRET, Set.of()));
         catalog.run(new Command.SetPermission("/", "ann", Permission.ALL));
         assertThat(catalog.run(new Command.PutUser("ann", SECRET, Set.of()))).isEmpty();
@@ -47,7 +47,7 @@ class AccessTest {
     }
 
     @Test
-    void aVirtualHostGoesWithAllThatIsInItAndWithWhatAnybodyMayDoThere() {
+    void deletingAVirtualHostDeletesItsContentsAndPermissions() {
         catalog.run(new Command.PutUser("ann", SECRET, Set.of()));
         catalog.run(new Command.CreateVhost("v", "tests", Set.of("t")));
         catalog.run(new Command.SetPermission("v", "ann", Permission.ALL));
@@ -66,7 +66,7 @@ class AccessTest {
     }
 
     @Test
-    void whoIsNotThereCannotBeChanged() {
+    void aMissingUserCannotBeChanged() {
         assertThatThrownBy(() -> catalog.run(new Command.DeleteUser("nobody")))
                 .isInstanceOf(AmqpException.class)
                 .hasMessage("no user 'nobody'");
@@ -78,7 +78,7 @@ class AccessTest {
     }
 
     @Test
-    void aVirtualHostTakesNoMoreQueuesThanItMay() {
+    void aVirtualHostEnforcesItsQueueLimit() {
         catalog.run(new Command.SetVhostLimits("/", new VhostLimits(OptionalInt.empty(), OptionalInt.of(1))));
         catalog.queue("first", Map.of());
         assertThat(catalog.queue("first", Map.of()).name()).as("again").isEqualTo("first");
@@ -88,7 +88,7 @@ class AccessTest {
     }
 
     @Test
-    void aDeletedUserIsToldOf() {
+    void theObserverIsNotifiedOfADeletedUser() {
         catalog.run(new Command.PutUser("ann", SECRET, Set.of()));
         catalog.run(new Command.DeleteUser("ann"));
         assertThat(catalog.catalog.user("ann")).isNull();

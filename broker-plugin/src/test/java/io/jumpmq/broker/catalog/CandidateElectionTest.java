@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Rule 10 for five replicas. The first three were in sync, and have lost power. */
+/** Rule 10 of the replication design, for five replicas. The first three were in sync, and have lost power. */
 class CandidateElectionTest {
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(5, ClusterRecord.CATALOG_VERSION);
 

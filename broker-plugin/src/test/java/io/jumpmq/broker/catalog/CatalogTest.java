@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Commands decided and applied, step by step; above all that a ring is clean however a destination goes. */
+/**
+ * Decides and applies commands step by step. Above all, a ring must drop a destination's buckets however that is
+ * removed.
+ */
 class CatalogTest {
     private static final String V = "/";
     private static final ConnectionId CONNECTION = TestIds.CLIENT;
@@ -81,7 +84,7 @@ class CatalogTest {
     }
 
     @Test
-    void aConnectionThatEndsLeavesAnEmptyRing() {
+    void closingAConnectionRemovesItsExclusiveQueuesFromTheRing() {
         exchange("ch", "x-consistent-hash", false, Map.of());
         int sum = 0;
         for (int weight : new int[] {3, 34, 50, 100, 268, 1937}) {
@@ -146,7 +149,7 @@ class CatalogTest {
     }
 
     @Test
-    void equalBindingsOfTwoExchangesAreTwo() {
+    void equalBindingsOfTwoExchangesAreDistinct() {
         exchange("x", "direct", false, Map.of());
         exchange("y", "direct", false, Map.of());
         queue("q", false);
@@ -160,7 +163,7 @@ class CatalogTest {
     }
 
     @Test
-    void autoDeleteExchangesGoOneAfterTheOther() {
+    void autoDeleteCascadesThroughExchanges() {
         exchange("x", "fanout", true, Map.of());
         exchange("y", "fanout", true, Map.of());
         queue("q", false);
@@ -173,7 +176,7 @@ class CatalogTest {
     }
 
     @Test
-    void aCircleOfExchangesEnds() {
+    void routingEndsInACycleOfExchanges() {
         exchange("x", "fanout", false, Map.of());
         exchange("y", "fanout", false, Map.of());
         queue("q", false);
@@ -187,7 +190,7 @@ class CatalogTest {
     }
 
     @Test
-    void alternatesCatchWhatIsRoutedNowhere() {
+    void anAlternateExchangeGetsUnroutableMessages() {
         exchange("last", "fanout", false, Map.of());
         exchange("middle", "direct", false, Map.of("alternate-exchange", "last"));
         exchange("first", "direct", false, Map.of("alternate-exchange", "middle"));
@@ -200,7 +203,7 @@ class CatalogTest {
     }
 
     @Test
-    void whatIsDecidedIsNotDoneUntilItIsApplied() {
+    void aDecisionChangesNothingUntilItIsApplied() {
         List<Change> changes = Decisions.decide(
                 catalog, new Command.DeclareQueue(V, "q", true, false, false, FieldTable.EMPTY, CONNECTION));
         assertThat(vhost().queue("q")).isNull();
@@ -222,9 +225,9 @@ class CatalogTest {
         assertThat(bind("ch", "q", "3")).isEmpty();
     }
 
-    /** The ring is empty then, and what led to the exchange must not lead to a ghost. */
+    /** The ring is then empty, and no binding may still point to the deleted exchange. */
     @Test
-    void anAutoDeleteExchangeWhoseRingIsEmptiedGoesWithWhatLeadsToIt() {
+    void emptyingAnAutoDeleteRingDeletesItAndTheBindingsToIt() {
         exchange("front", "fanout", false, Map.of());
         exchange("ch", "x-consistent-hash", true, Map.of());
         queue("q", false);
@@ -276,9 +279,9 @@ class CatalogTest {
                 V, "ch", new Command.RingArray(HashAlgorithm.JUMP, epoch, runs), OptionalLong.empty());
     }
 
-    /** Whichever way a binding comes: by a client, by the management, by an import. */
+    /** This holds for bindings from a client, from the HTTP API and from an import. */
     @Test
-    void nobodyBindsTheDefaultExchange() {
+    void theDefaultExchangeCannotBeBound() {
         exchange("ch", "x-consistent-hash", false, Map.of());
         queue("q", false);
         Command.Weight toDefault = new Command.Weight(DestinationKind.EXCHANGE, "", 1);
@@ -294,7 +297,7 @@ class CatalogTest {
     }
 
     @Test
-    void aChangeThatDoesNotFitIsNamed() {
+    void theErrorNamesAChangeThatCannotBeApplied() {
         assertThatThrownBy(() -> catalog.apply(new Change.PermissionSet(V, "nobody", Permission.ALL)))
                 .isInstanceOf(InapplicableException.class)
                 .hasMessageStartingWith("PermissionSet[vhost=/, user=nobody, ")

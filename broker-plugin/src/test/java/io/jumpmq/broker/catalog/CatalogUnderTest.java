@@ -14,7 +14,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A catalog with one virtual host, {@code /}, and what its observer was told. */
+/** A catalog with one virtual host, {@code /}, and a record of its observer's calls. */
 public final class CatalogUnderTest implements CatalogObserver {
     static final String V = "/";
     static final ConnectionId CONNECTION = TestIds.CLIENT;

@@ -44,7 +44,7 @@ class ClusterRecordTest {
         perform(new Command.AdmitMember(member(TWO, "n2"), 1));
     }
 
-    /** As it goes over the wire and into a journal. */
+    /** Encodes and decodes the command first, as the cluster's log does. */
     private void perform(Command command) {
         Command received = Objects.requireNonNull(CommandCodec.decode(ByteBuffer.wrap(CommandCodec.encode(command))));
         Decisions.decide(catalog, received).forEach(change -> catalog.apply(recorded(change)));
@@ -59,7 +59,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void twoMembersHaveTwoNames() {
+    void twoMembersCannotShareAName() {
         assertThatThrownBy(() -> perform(new Command.AdmitMember(member(new Incarnation(NodeId.of(0, 3), 1), "n2"), 1)))
                 .isInstanceOf(AmqpException.class)
                 .hasMessageContaining("already has a different node named 'n2'");
@@ -69,7 +69,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void thereAreNoMoreMembersThanCanTakePart() {
+    void theNumberOfMembersIsLimited() {
         for (int i = 3; i <= ClusterRecord.MAX_MEMBERS; i++) {
             perform(new Command.AdmitMember(member(new Incarnation(NodeId.of(0, i), 1), "n" + i), 1));
         }
@@ -78,7 +78,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void newRulesCountWhenAllMembersKnowThem() {
+    void theCatalogVersionRisesWhenAllMembersSupportIt() {
         int ours = ClusterRecord.CATALOG_VERSION;
         perform(new Command.AdmitMember(member(TWO, "n2"), ours + 2));
         assertThat(catalog.cluster().version()).isEqualTo(ours);
@@ -103,7 +103,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void whoeverIsForgottenTakesHisQueuesAlong() {
+    void forgettingAMemberDeletesItsQueues() {
         declare("here", ONE);
         declare("there", TWO);
         perform(new Command.ForgetMember(TWO.node()));
@@ -115,7 +115,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void aRequestIsKnownUntilNobodyAsksAgain() {
+    void aResultIsKeptUntilItsRequestCannotBeRepeated() {
         Change.Refusal refusal = new Change.Refusal(0, ReplyCode.NOT_FOUND, "no queue");
         catalog.apply(recorded(new Change.RequestDecided(ONE, 1, 1, null)));
         catalog.apply(recorded(new Change.RequestDecided(ONE, 3, 1, refusal)));
@@ -131,7 +131,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void aSnapshotLeadsToTheSame() {
+    void aSnapshotRestoresTheClusterState() {
         catalog.apply(new Change.RequestDecided(TWO, 7, 5, null));
         catalog.apply(new Change.LogApplied(42));
         Catalog other = empty();
@@ -144,7 +144,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void newRulesCountWhenTheLastOldMemberIsForgotten() {
+    void theCatalogVersionRisesWhenTheLastOldMemberIsForgotten() {
         assertThat(catalog.cluster().version()).isEqualTo(1);
         perform(new Command.ForgetMember(TWO.node()));
         assertThat(catalog.cluster().version()).isEqualTo(ClusterRecord.CATALOG_VERSION);

@@ -26,9 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nothing that is accepted is without effect: every argument and policy key that the catalog reads reaches the rules of
- * the queue or exchange, and there is a test of what it does there. Who adds one has to add both. The same goes for what
- * messages, bindings, consumers and clients say of themselves.
+ * Nothing that is accepted is ignored: every argument and policy key that the catalog reads reaches the settings of the
+ * queue or exchange, and has a test of its effect. A new one needs both. The same holds for the properties of messages,
+ * bindings, consumers and clients.
  */
 class EffectsTest {
     private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
@@ -41,10 +41,10 @@ class EffectsTest {
     private final CatalogUnderTest catalog = new CatalogUnderTest();
 
     /**
-     * What one of them comes to.
+     * The effect of one argument or key.
      *
-     * @param with what it means something together with
-     * @param test where its effect shows, as {@code package.Class#method}
+     * @param with the other arguments that it needs
+     * @param test the test of its effect, as {@code package.Class#method}
      */
     private record Effect(
             Object value,
@@ -198,10 +198,10 @@ class EffectsTest {
         return effects;
     }
 
-    /** How a queue keeps its messages is our business, and its home is no rule of it; their words are checked. */
+    /** These arguments are validated, but are not part of a queue's settings. */
     private static final Set<String> CHECKED_ONLY = Set.of("x-queue-mode", "x-queue-version", "x-queue-leader-locator");
 
-    /** Policy keys for what a queue's rules do not tell. */
+    /** The policy keys whose effect is not in a queue's settings. */
     private static final Map<String, String> OTHER_KEYS = Map.of(
             "alternate-exchange", "conformance.RoutingTest#*",
             "target-group-size", "broker.catalog.ReplicaDecisionsTest#theLargerOfTargetArgumentAndPolicyCounts",
@@ -237,7 +237,7 @@ class EffectsTest {
         requireTest(effect.test);
     }
 
-    /** Policy keys with an effect on queues, each by the argument that has the same. */
+    /** The policy keys with an effect on queues, each mapped to the effect of the equivalent argument. */
     private static Map<String, Effect> policyKeys() {
         Map<String, Effect> effects = new LinkedHashMap<>();
         arguments().forEach((name, effect) -> {
@@ -299,7 +299,7 @@ class EffectsTest {
         assertThat(EXCHANGE_ARGUMENTS.keySet()).isEqualTo(listed);
     }
 
-    /** Of a message's properties; the others are carried to its consumers, as these are, and mean nothing here. */
+    /** The message properties that the broker acts on. It passes all properties on to consumers. */
     private static final Map<String, String> PROPERTIES = Map.of(
             "headers", "conformance.RoutingTest#withAllEveryHeaderMustMatch",
             "deliveryMode", "broker.queue.ConfirmTest#transientMessageIsConfirmedAtOnceAndNotStored",
@@ -354,7 +354,7 @@ class EffectsTest {
 
     @ParameterizedTest
     @MethodSource("restOfWhatIsActedOn")
-    void whatIsActedOnHasATest(Map.Entry<String, String> effect) throws ReflectiveOperationException {
+    void everySettingThatTheBrokerActsOnHasATest(Map.Entry<String, String> effect) throws ReflectiveOperationException {
         requireTest(effect.getValue());
     }
 
@@ -372,7 +372,7 @@ class EffectsTest {
         return effect;
     }
 
-    /** There must be such a test; * stands for any of the class. */
+    /** Checks that the named test exists; * stands for any test of the class. */
     private static void requireTest(String test) throws ReflectiveOperationException {
         int at = test.indexOf('#');
         String method = test.substring(at + 1);

@@ -70,7 +70,7 @@ class ElasticTypeTest {
     }
 
     @Test
-    void itGivesUpOnlyWhileAPolicyGivesItADeadLetterExchange() {
+    void theDeliveryLimitAppliesOnlyWhileAPolicySetsADeadLetterExchange() {
         QueueRecord queue = declare(Map.of());
         setPolicy(Policy.Target.QUORUM_QUEUES, Map.of("dead-letter-exchange", "dead"));
         assertThat(queue.settings().deliveryLimit()).hasValue(19);

@@ -55,7 +55,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aCandidateEndsWhenTheLeaderDoesWithoutIt() {
+    void aCandidateIsDroppedWhenTheLeaderNoLongerNeedsIt() {
         restart(3);
         long version = set().version();
         cluster.ask("q", REMOVE_IN_SYNC, 3);

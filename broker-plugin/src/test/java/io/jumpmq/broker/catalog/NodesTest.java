@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What belongs to a node's incarnation, or to one of its connections, goes with it; what belongs to another node stays. */
+/** Objects of a node's incarnation or of one of its connections are deleted with it, and those of other nodes stay. */
 class NodesTest {
     private static final String V = CatalogUnderTest.V;
     private static final Incarnation HERE = TestIds.NODE;
@@ -41,7 +41,7 @@ class NodesTest {
     }
 
     @Test
-    void connectionsOfOneNumberOnTwoNodesDoNotReleaseEachOthersQueues() {
+    void connectionsWithTheSameNumberOnTwoNodesDoNotReleaseEachOthersQueues() {
         ConnectionId here = new ConnectionId(HERE, 7);
         ConnectionId elsewhere = new ConnectionId(ELSEWHERE, 7);
         queue("here", false, true, here);
@@ -55,7 +55,7 @@ class NodesTest {
     }
 
     @Test
-    void aNodeThatStartsAgainLosesWhatBelongedToItsEarlierIncarnationAndNobodyElseDoes() {
+    void aRestartDeletesOnlyThatNodesTransientObjects() {
         queue("durable", true, false, HERE.operator());
         queue("transient", false, false, HERE.operator());
         queue("exclusive", true, true, new ConnectionId(HERE, 1));
@@ -78,7 +78,7 @@ class NodesTest {
     }
 
     @Test
-    void whatAnEarlierIncarnationAskedForComesTooLate() {
+    void aLateRequestOfAnEarlierIncarnationIsRefused() {
         catalog.run(new Command.ReleaseNode(HERE.next(0)));
         assertThatThrownBy(() -> queue("late", false, true, new ConnectionId(HERE, 1)))
                 .isInstanceOf(AmqpException.class)
@@ -90,7 +90,7 @@ class NodesTest {
     }
 
     @Test
-    void whatIsFromBeforeNodesHadIdentitiesGoesWithTheNextStart() {
+    void transientObjectsWithoutANodeIdentityAreDeletedAtTheNextStart() {
         catalog.catalog.apply(new Change.QueueDeclared(
                 V,
                 "old",

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Which policy counts for what, and what it comes to together with arguments and an operator's policy. */
+/** Which policy applies to an object, and how it combines with arguments and an operator policy. */
 class PolicyTest {
     private static final String V = CatalogUnderTest.V;
 
@@ -27,7 +27,7 @@ class PolicyTest {
     }
 
     @Test
-    void aQueueFollowsThePolicyOfTheHighestPriorityThatFits() {
+    void theMatchingPolicyWithTheHighestPriorityApplies() {
         policy("low", "^q", Target.ALL, 1, Map.of("max-length", 10, "message-ttl", 5));
         policy("high", "^q", Target.QUEUES, 2, Map.of("max-length", 20L));
         policy("others", "^z", Target.QUEUES, 9, Map.of("max-length", 30));
@@ -42,7 +42,7 @@ class PolicyTest {
     }
 
     @Test
-    void aPolicyForOneTypeOfQueueCountsForNoOther() {
+    void aPolicyForOneQueueTypeAppliesToNoOther() {
         QueueRecord classic = catalog.queue("q-classic", Map.of("x-queue-type", "classic"));
         QueueRecord quorum = catalog.queue("q-quorum", Map.of("x-queue-type", "quorum"));
         Map<Target, List<QueueRecord>> fitting = Map.of(
@@ -64,7 +64,7 @@ class PolicyTest {
     }
 
     @Test
-    void aPolicyThatComesOrGoesChangesQueuesThatAreThere() {
+    void addingOrRemovingAPolicyChangesExistingQueues() {
         QueueRecord queue = catalog.queue("q", Map.of());
         policy("p", "q", Target.QUEUES, 0, Map.of("max-length", 3, "overflow", "reject-publish"));
         assertThat(queue.settings().maxLength()).hasValue(3);
@@ -76,7 +76,7 @@ class PolicyTest {
     }
 
     @Test
-    void ofTwoBoundsTheTighterCountsAndElseTheArgument() {
+    void theTighterLimitWinsAndOtherwiseTheArgument() {
         policy(
                 "p",
                 "",
@@ -97,7 +97,7 @@ class PolicyTest {
     }
 
     @Test
-    void aDeadLettersKeyIsAShortString() {
+    void theDeadLetterRoutingKeyMustFitAShortString() {
         String key = "é".repeat(128);
         assertThatThrownBy(() ->
                         catalog.queue("q", Map.of("x-dead-letter-exchange", "mine", "x-dead-letter-routing-key", key)))
@@ -135,7 +135,7 @@ class PolicyTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefusedWithItsReason() {
+    void anInvalidPolicyIsRefusedWithItsReason() {
         refused("no policy provided", Map.of());
         refused("[max-lenght] are not recognised policy settings", Map.of("max-lenght", 1));
         refused("-1 is not a valid maximum length", Map.of("max-length", -1));

@@ -58,7 +58,7 @@ class QueueLocatorTest {
     }
 
     @Test
-    void aQueueIsAtHomeWhereItIsDeclared() {
+    void theDeclaringNodeLeadsAQueue() {
         assertThat(homesOf(3, Map.of())).containsOnly(node(1));
         assertThat(homesOf(3, Map.of("x-queue-leader-locator", "client-local"))).containsOnly(node(1));
     }
@@ -74,7 +74,7 @@ class QueueLocatorTest {
     }
 
     @Test
-    void aPolicySpreadsThoseThatSayNothing() {
+    void aPolicySpreadsQueuesWithoutALocatorArgument() {
         catalog.run(new Command.SetPolicy(
                 V,
                 Policy.of("p", ".*", Policy.Target.QUEUES, 0, Map.of("queue-master-locator", "min-masters"), false)));
@@ -83,7 +83,7 @@ class QueueLocatorTest {
     }
 
     @Test
-    void aNodesSettingSpreadsWhatNeitherArgumentsNorPoliciesPlace() {
+    void theNodesSettingSpreadsQueuesWithoutAnArgumentOrPolicy() {
         homesOf(2, Map.of());
         for (String locator : List.of("", "client-local")) {
             FieldTable arguments =
@@ -97,13 +97,13 @@ class QueueLocatorTest {
     }
 
     @Test
-    void whatBelongsToAConnectionStaysWithIt() {
+    void anExclusiveQueueStaysOnItsConnectionsNode() {
         homesOf(2, Map.of());
         assertThat(homeOf(Map.of("x-queue-leader-locator", "balanced"), true)).isEqualTo(node(1));
     }
 
     @Test
-    void anotherWordIsRefused() {
+    void anUnknownLocatorIsRefused() {
         assertThatThrownBy(() -> homeOf(Map.of("x-queue-leader-locator", "nearest"), false))
                 .isInstanceOf(AmqpException.class)
                 .hasMessageContaining("invalid_queue_locator_arg");

@@ -59,7 +59,7 @@ class QueueMovesTest {
     }
 
     @Test
-    void aQueueIsAtItsNewHomeWhenNothingIsLeft() {
+    void aMoveEndsWhenNoMessageIsLeftAtTheSource() {
         long id = queue().id();
         move("q", 2);
         QueueSite before = new QueueSite(node(1), id);
@@ -81,7 +81,7 @@ class QueueMovesTest {
     }
 
     @Test
-    void whoeverWaitsTooLongSendsToTheOldHomeAgain() {
+    void publishersReturnToTheSourceIfTheLastStepTakesTooLong() {
         move("q", 2);
         step(Step.HOLD, 1);
         step(Step.LEAVE, 3);
@@ -90,7 +90,7 @@ class QueueMovesTest {
     }
 
     @Test
-    void aStepOfAnotherMoveComesTooLate() {
+    void aStepOfAnEarlierMoveIsIgnored() {
         move("q", 2);
         long first = queue().site().id();
         step(Step.HOLD, 1);
@@ -101,7 +101,7 @@ class QueueMovesTest {
     }
 
     @Test
-    void whatCannotBeMovedIsRefusedWithTheReason() {
+    void anImpossibleMoveIsRefusedWithTheReason() {
         declare("mine", true, true);
         assertThatThrownBy(() -> move("mine", 2)).hasMessageContaining("it stays on the node of its connection");
         assertThatThrownBy(() -> move("q", 4)).hasMessageContaining("is not a member");
@@ -114,7 +114,7 @@ class QueueMovesTest {
     }
 
     @Test
-    void aQueueStaysWithItsRestWhenItsNewHomeIsForgotten() {
+    void aQueueStaysAtTheSourceWhenTheTargetIsForgotten() {
         long id = queue().id();
         move("q", 2);
         catalog.run(new Command.ForgetMember(node(2).node()));
@@ -123,14 +123,14 @@ class QueueMovesTest {
     }
 
     @Test
-    void aQueueIsAtHomeWithWhatCameWhenTheRestIsForgotten() {
+    void aQueueStaysAtTheTargetWhenTheSourceIsForgotten() {
         move("q", 2);
         catalog.run(new Command.ForgetMember(node(1).node()));
         assertThat(queue().leaderNode()).isEqualTo(node(2));
         assertThat(queue().move()).isNull();
     }
 
-    /** Its messages are deleted with it, so it must not go for a moment either. */
+    /** Deleting the queue would delete its messages, so it must not be deleted even briefly. */
     @Test
     void aNodeThatWasLeftBehindKeepsTheQueue() {
         List<Change> before = catalog.catalog.snapshot();

@@ -119,7 +119,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aHandOverPassesOnWhatWasDelivered() {
+    void aHandOverRecordsTheLastDeliveredPosition() {
         long last = set().lastPosition();
         cluster.run(new Command.ChangeReplicas(
                 List.of(new ReplicaRequest(V, "q", cluster.queue("q").id(), set().version(), HAND_OVER, node(3), 42))));

@@ -76,7 +76,7 @@ class ReplicationUpgradeTest {
     }
 
     @Test
-    void whatOldNodesDoNotKnowIsRefusedUntilTheyAreUpgraded() {
+    void newCommandsAreRefusedUntilAllNodesAreUpgraded() {
         cluster.quorum("q", 1);
         upgrade(1, 2);
         List<Command> commands = List.of(

@@ -130,7 +130,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void whatAnOlderNodeCannotReadWaitsForTheUpgrade() {
+    void aPolicyThatAnOlderNodeCannotReadWaitsForTheUpgrade() {
         Map<String, Object> limited = Map.of("x-elastic", true, "x-delivery-limit", 3);
         Command policy = policy(Map.of("delayed-retry-min", 1));
         foundCluster();

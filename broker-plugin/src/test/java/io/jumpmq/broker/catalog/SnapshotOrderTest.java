@@ -22,7 +22,7 @@ class SnapshotOrderTest {
     private static final PasswordHash PASSWORD = PasswordHash.NONE;
 
     @Test
-    void orderOfCreationDoesNotShow() {
+    void theOrderOfCreationDoesNotAffectTheSnapshot() {
         assertThat(snapshot(COLLIDING)).isEqualTo(snapshot(List.of("BBBB", "BBAa", "AaBB", "AaAa")));
     }
 

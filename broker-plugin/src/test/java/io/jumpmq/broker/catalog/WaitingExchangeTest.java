@@ -25,14 +25,14 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Exchanges whose type a plugin brings, with and without the plugin. */
+/** Exchanges of a plugin's type, while the plugin is installed and while it is missing. */
 class WaitingExchangeTest {
     private static final String V = "/";
     private static final List<String> KEYS = List.of("a", "b", "ü");
 
     private final List<String> failures = new ArrayList<>();
 
-    /** A catalog, and all changes that have led to it since its last snapshot, the snapshot's among them. */
+    /** A catalog, with its last snapshot and all changes since. */
     private final class Node {
         Catalog catalog;
         final List<Change> journal = new ArrayList<>();
@@ -131,7 +131,7 @@ class WaitingExchangeTest {
 
     /** One node has the plugin all the time; the other loses it and gets it back, restarts and makes snapshots. */
     @Test
-    void whateverHappensWhileThePluginIsAwayTheStateIsAsIfItHadBeenThere() {
+    void changesWhileThePluginIsMissingGiveTheSameStateAsWithIt() {
         int away = 0;
         for (long seed = 0; seed < 400; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
@@ -189,7 +189,7 @@ class WaitingExchangeTest {
     }
 
     @Test
-    void anExchangeThatWaitsKeepsEverythingAndTakesNothing() {
+    void anExchangeWithoutItsPluginKeepsItsBindingsAndRefusesNewOnes() {
         Node node = new Node(true);
         node.declare(Map.of());
         node.queue("q");
@@ -228,7 +228,7 @@ class WaitingExchangeTest {
     }
 
     @Test
-    void whatIsUnroutableThereGoesToTheAlternate() {
+    void anExchangeWithoutItsPluginRoutesToItsAlternateExchange() {
         Node node = new Node(true);
         node.declare(Map.of("alternate-exchange", "amq.fanout"));
         node.queue("q");
@@ -242,7 +242,7 @@ class WaitingExchangeTest {
     }
 
     @Test
-    void anExchangeThatWaitsCanBeDeleted() {
+    void anExchangeWithoutItsPluginCanBeDeleted() {
         Node node = new Node(true);
         node.declare(Map.of());
         node.queue("q");
@@ -255,7 +255,7 @@ class WaitingExchangeTest {
     }
 
     @Test
-    void whatAPluginRefusesIsRefusedInItsWords() {
+    void aPluginsRefusalKeepsItsText() {
         Node node = new Node(true);
         assertThatThrownBy(() -> node.declare(Map.of("refuse", 1)))
                 .isInstanceOf(AmqpException.class)
@@ -263,7 +263,7 @@ class WaitingExchangeTest {
     }
 
     @Test
-    void whatAPluginThrowsWhileItIsAskedNamesIt() {
+    void anExceptionDuringValidationNamesThePlugin() {
         Node node = new Node(true);
         assertThatThrownBy(() -> node.declare(Map.of("defect", 1)))
                 .isInstanceOf(IllegalStateException.class)
@@ -279,7 +279,7 @@ class WaitingExchangeTest {
     }
 
     @Test
-    void whatAPluginThrowsWhileRoutingHurtsOnlyTheMessage() {
+    void anExceptionDuringRoutingFailsOnlyTheMessage() {
         Node node = new Node(true);
         node.declare(Map.of());
         node.queue("q");

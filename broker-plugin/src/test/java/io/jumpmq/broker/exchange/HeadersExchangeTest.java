@@ -25,7 +25,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Routing by headers against the plainest way to compare a binding's arguments with a message's headers. */
+/** Compares routing by headers with a naive model that checks every binding. */
 class HeadersExchangeTest {
     private record Queue(int number) implements Destination {
         @Override
@@ -39,7 +39,7 @@ class HeadersExchangeTest {
         }
     }
 
-    /** A value and what it is equal to: RabbitMQ 3.10 was asked which ones are. */
+    /** A value and its equivalence class, as measured with RabbitMQ 3.10. */
     private record Value(String meaning, @Nullable Object field) {}
 
     private static final List<Value> VALUES = List.of(
@@ -79,11 +79,11 @@ class HeadersExchangeTest {
     private record Bound(BindingRecord binding, String match, Map<String, Value> wanted) {}
 
     @Test
-    void itFindsWhatComparingEachBindingFinds() {
+    void routingAgreesWithTheNaiveModel() {
         int found = 0;
         for (long seed = 0; seed < 1_000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
-            // A few values of each run, so that headers meet.
+            // Each run uses few values, so that headers often match.
             List<Value> values = random.ints(6, 0, VALUES.size())
                     .mapToObj(VALUES::get)
                     .distinct()
@@ -171,7 +171,7 @@ class HeadersExchangeTest {
     }
 
     @Test
-    void equalValuesMeetWhateverTheirType() {
+    void equalValuesMatchWhateverTheirType() {
         for (Value wanted : VALUES) {
             Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
             router.bind(new BindingRecord(new Queue(0), "", FieldTable.of(fields(Map.of("h", wanted)))));
@@ -184,7 +184,7 @@ class HeadersExchangeTest {
     }
 
     @Test
-    void anUnknownWayToMatchIsRefused() {
+    void anUnknownMatchModeIsRefused() {
         Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
         for (String match : MATCHES) {
             router.validate(new BindingRecord(

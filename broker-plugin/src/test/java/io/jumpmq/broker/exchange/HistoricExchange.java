@@ -16,11 +16,14 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** A type whose state depends on its history: the last takes the place of who goes, and all are counted that ever came. */
+/**
+ * An exchange type whose state depends on its history: the last destination replaces one that is unbound, and all that
+ * were ever bound are counted.
+ */
 public final class HistoricExchange implements ExchangeType {
     public static final String NAME = "x-historic";
 
-    /** What an argument, a binding's key or a routing key must be to have it fail. */
+    /** The argument, binding key or routing key that makes this type throw. */
     public static final String DEFECT = "defect";
 
     @Override

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Direct and fanout routing against a list of bindings that is searched from end to end. */
+/** Compares direct and fanout routing with a linear search of the bindings. */
 class PlainExchangesTest {
     private record Queue(int number) implements Destination {
         @Override
@@ -38,12 +38,12 @@ class PlainExchangesTest {
     private static final List<String> KEYS = List.of("", "a", "b", "ab", "a.b", "#", "é");
 
     @Test
-    void directGoesWhereTheKeyIsTheSame() {
+    void directRoutesToBindingsWithAnEqualKey() {
         itFindsWhatTheModelFinds(new DirectExchange(), String::equals);
     }
 
     @Test
-    void fanoutGoesEverywhere() {
+    void fanoutRoutesToAllBindings() {
         itFindsWhatTheModelFinds(new FanoutExchange(), (bound, key) -> true);
     }
 

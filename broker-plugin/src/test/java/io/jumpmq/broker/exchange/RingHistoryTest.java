@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Changes are told from what the ring was before each of them. */
+/** The history derives each change from the ring's state before it. */
 class RingHistoryTest {
     private static RingState<RingMember> state(long epoch) {
         return RingState.of(HashAlgorithm.JUMP, epoch, List.of());
@@ -55,7 +55,7 @@ class RingHistoryTest {
     }
 
     @Test
-    void eachChangeIsOneObjectSoThatWhatItMovesIsWorkedOutOnce() {
+    void aChangeIsCachedSoThatItsMovementIsComputedOnce() {
         RingHistory history = new RingHistory();
         history.add(new RingHistory.Note(1, "ann", state(1)));
         history.add(new RingHistory.Note(2, "bob", state(2)));

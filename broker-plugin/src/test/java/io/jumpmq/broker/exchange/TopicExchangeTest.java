@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Topic routing against the plainest way to compare a pattern with a key. */
+/** Compares topic routing with a naive model that matches every pattern. */
 class TopicExchangeTest {
     private record Queue(int number) implements Destination {
         @Override
@@ -35,7 +35,7 @@ class TopicExchangeTest {
     private static final List<String> WORDS = List.of("a", "b", "c", "", "*", "#", "#", "*");
 
     @Test
-    void itFindsWhatComparingEachPatternFinds() {
+    void routingAgreesWithTheNaiveModel() {
         for (long seed = 0; seed < 400; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Router router = new TopicExchange().create(new Declaration("/", "x", FieldTable.EMPTY));

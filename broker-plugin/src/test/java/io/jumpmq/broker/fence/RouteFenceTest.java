@@ -39,7 +39,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     private long rounds;
     private long heldBytes;
 
-    /** Of the first queue of the route, if an ordered ring chose it. */
+    /** The epoch of the route's first queue, if an ordered ring chose it. */
     private long epoch = RouteVersion.CURRENT;
 
     private QueuePort[] route = {a};

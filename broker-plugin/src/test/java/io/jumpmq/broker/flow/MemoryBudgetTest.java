@@ -26,7 +26,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void ofLittleMemoryHalfIsForMessagesAtHand() {
+    void withLittleMemoryPagingStartsAtHalfOfIt() {
         MemoryBudget small = new MemoryBudget(40 * MIB, 0, () -> {});
         small.add(20 * MIB);
         assertEquals(10 * MIB, small.keepBytes());

@@ -11,7 +11,7 @@ class CoalescingTest {
 
     private static final long PAUSE = 100 * MICRO;
 
-    /** What the kernel adds. */
+    /** The time that the kernel adds to a pause. */
     private static final long SLACK = 50 * MICRO;
 
     private final Coalescing coalescing = new Coalescing(PAUSE, 4 * PAUSE, 16_000);
@@ -21,10 +21,10 @@ class CoalescingTest {
     private int windowsPlain;
 
     /**
-     * Lets {@code windows} windows of rounds pass, with one find in each.
+     * Runs {@code windows} windows of rounds, with one read in each.
      *
-     * @param messages how many messages are there after so many nanoseconds
-     * @param workNanos what a round takes beside its pause
+     * @param messages how many messages have arrived after a given number of nanoseconds
+     * @param workNanos the duration of a round without its pause
      */
     private void play(int windows, DoubleUnaryOperator messages, long workNanos) {
         for (int i = 0; i < windows; i++) {
@@ -78,21 +78,21 @@ class CoalescingTest {
     }
 
     @Test
-    void aStreamOfSmallFindsIsCoalesced() {
+    void aStreamOfSmallReadsIsCoalesced() {
         play(1_000, nanos -> Math.max(1, nanos / (10.0 * MICRO)), 10 * MICRO);
         assertThat(windowsPaused).isGreaterThan(950);
         assertThat(windowsPlain).as("it is doubted now and then").isGreaterThan(10);
     }
 
     @Test
-    void whoeverWaitsForEachAnswerIsNotHeldUp() {
+    void aClientThatWaitsForEachAnswerIsNotDelayed() {
         play(100_000, nanos -> 1, 20 * MICRO);
         assertThat(windowsPaused).isBetween(1, 500);
     }
 
     /** A consumer with a prefetch of one answers in each round; a publisher sends a hundred times its bytes, at a pace of its own. */
     @Test
-    void whoeverWaitsForEachAnswerIsNotHeldUpBesideAStream() {
+    void aClientThatWaitsForEachAnswerIsNotDelayedBesideAStream() {
         Coalescing.Source publisher = new Coalescing.Source();
         int rounds = 1_000_000;
         int paused = 0;
@@ -111,7 +111,7 @@ class CoalescingTest {
     }
 
     @Test
-    void aSmallPrefetchIsNotHeldUpThoughTwoComeAtOnce() {
+    void aSmallPrefetchIsNotDelayedAlthoughTwoMessagesArriveTogether() {
         play(100_000, nanos -> Math.min(2, Math.max(1, nanos / (20.0 * MICRO))), 20 * MICRO);
         assertThat(windowsPaused).isBetween(1, 500);
     }
@@ -125,19 +125,19 @@ class CoalescingTest {
     }
 
     @Test
-    void whatComesRarelyIsNeverHeldUp() {
+    void rareMessagesAreNeverDelayed() {
         play(10_000, nanos -> 1, 200 * MICRO);
         assertThat(windowsPaused).isZero();
     }
 
     @Test
-    void whatComesInBulkIsNeverHeldUp() {
+    void fullBatchesAreNeverDelayed() {
         play(10_000, nanos -> 300, 50 * MICRO);
         assertThat(windowsPaused).isZero();
     }
 
     @Test
-    void whereNothingIsFoundNothingIsTried() {
+    void noPauseIsTriedWithoutInput() {
         for (int i = 0; i < 10_000; i++) {
             assertThat(coalescing.nextPause(now += 5 * MICRO)).isZero();
         }

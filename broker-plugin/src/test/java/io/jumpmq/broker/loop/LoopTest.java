@@ -82,7 +82,7 @@ class LoopTest {
     }
 
     @Test
-    void whatALoopTellsItselfComesAfterTheCall() {
+    void aMessageToTheSameLoopArrivesAfterTheCall() {
         first.run(() -> {
             first.send(first, note, "later");
             events.add("call");
@@ -91,7 +91,7 @@ class LoopTest {
     }
 
     @Test
-    void othersAreToldBeforeTheTurnEnds() {
+    void messagesAreHandedOverBeforeTheTurnEndActions() {
         first.run(() -> {
             first.atTurnEnd(() -> events.add("flush, " + secondThread.tasks.size() + " handed over"));
             first.send(first, (Receiver<String>) message -> first.send(second, note, message), "on");
@@ -102,7 +102,7 @@ class LoopTest {
     }
 
     @Test
-    void aLoopThatTalksToItselfLetsOthersThrough() {
+    void aLoopThatSendsToItselfDoesNotStarveOtherWork() {
         Receiver<Integer> again = new Receiver<>() {
             @Override
             public void receive(Integer left) {
@@ -151,7 +151,7 @@ class LoopTest {
     }
 
     @Test
-    void aFailureStopsNobodyElse() {
+    void anExceptionDoesNotStopOtherReceivers() {
         first.run(() -> {
             first.send(
                     second,

@@ -8,11 +8,12 @@ import org.junit.jupiter.api.Test;
 
 class SteadyClockTest {
     private final AtomicLong wall = new AtomicLong(1_700_000_000_000L);
-    private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5); // It may count from anywhere, and wrap.
+    private final AtomicLong nanos =
+            new AtomicLong(Long.MAX_VALUE - 5); // System.nanoTime may start at any value, and may overflow.
     private final SteadyClock clock = new SteadyClock(wall::get, nanos::get);
 
     @Test
-    void itGoesOnFromTheWallsTimeWhateverThatIsSetTo() {
+    void itIgnoresChangesOfTheWallClock() {
         assertThat(clock.nowMillis()).isEqualTo(1_700_000_000_000L);
         for (long hours : new long[] {-1, 1, -1_000_000}) {
             wall.addAndGet(TimeUnit.HOURS.toMillis(hours));
@@ -23,7 +24,7 @@ class SteadyClockTest {
     }
 
     @Test
-    void peopleAreToldTheWallsTime() {
+    void theDisplayTimeFollowsTheWallClock() {
         wall.addAndGet(-3_600_000);
         assertThat(clock.wallMillis()).isEqualTo(1_700_000_000_000L - 3_600_000);
         assertThat(clock.startedMillis()).isEqualTo(1_700_000_000_000L);

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A queue whose dead letters must not get lost keeps what died until its dead letter is safe. */
+/** With at-least-once dead-lettering, a queue keeps each dead message until its dead letter is safe. */
 class AtLeastOnceTest {
     private final Rules rules = Rules.plain().quorum().deadLetteringAtLeastOnce();
     private final SlowLog log = new SlowLog();
     private final QueueUnderTest test = new QueueUnderTest(rules, log);
 
-    /** Has messages die; those whose dead letters were sent at once. */
+    /** Rejects messages, and returns those whose dead letters were sent at once. */
     private List<QueueEntry> rejected(String... bodies) {
         test.publish(bodies);
         QueueConsumer consumer = test.consume("c", 0);
@@ -57,7 +57,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void whatCouldNotBeDeliveredIsTriedAgainAfterAWhile() {
+    void aFailedDeadLetterIsRetriedAfterAPause() {
         List<QueueEntry> entries = rejected("a", "b");
         assertThat(sent()).containsExactly("a rejected", "b rejected");
         fail(entries.get(0), entries.get(1));
@@ -70,7 +70,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void noneOvertakesOneThatIsBeingLoaded() {
+    void noDeadLetterOvertakesOneThatIsBeingLoaded() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         dieAll(new QueueUnderTest(rules, paging), 1);
         QueueUnderTest after = new QueueUnderTest(rules, paging);
@@ -85,7 +85,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void noMoreThanSomeAreUnderWayAndTheOldestComeFirst() {
+    void deadLettersInFlightAreLimitedAndTheOldestGoFirst() {
         String[] bodies = IntStream.range(0, 100).mapToObj(i -> "m" + i).toArray(String[]::new);
         List<QueueEntry> entries = rejected(bodies);
         assertThat(sent()).hasSize(DeadLettering.MAX_IN_FLIGHT);
@@ -101,7 +101,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void whatDiedCountsAmongTheQueuesMessages() {
+    void deadMessagesCountAmongTheQueuesMessages() {
         QueueUnderTest shortQueue = new QueueUnderTest(rules.maxLength(2));
         shortQueue.consume("c", 0);
         shortQueue.publish("a", "b");
@@ -117,8 +117,9 @@ class AtLeastOnceTest {
     @ParameterizedTest
     @EnumSource(
             value = DeathReason.class,
-            names = {"REJECTED", "EXPIRED", "DELIVERY_LIMIT"}) // Nothing is pushed out of a queue that refuses.
-    void everyDeathIsKept(DeathReason reason) {
+            names = {"REJECTED", "EXPIRED", "DELIVERY_LIMIT"
+            }) // A queue with reject-publish never drops a message for its length.
+    void aDeadMessageIsKeptWhateverTheReason(DeathReason reason) {
         QueueUnderTest queue = new QueueUnderTest(rules.deliveryLimit(0).messageTtl(50));
         queue.publish("a");
         if (reason == DeathReason.EXPIRED) {
@@ -138,7 +139,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void aPurgeTakesWhatDiedToo() {
+    void aPurgeDropsDeadMessagesToo() {
         QueueEntry entry = rejected("a").get(0);
         fail(entry);
         test.pass(Forwarding.RETRY_MILLIS);
@@ -179,7 +180,7 @@ class AtLeastOnceTest {
         requireAllSent(after, paging);
     }
 
-    /** A hundred have died, and but for those that are under way only the log has them. */
+    /** Creates a hundred dead messages, of which all but those in flight are paged out. */
     private QueueUnderTest withDeadOnDisk(PagingTest.PagingLog paging) {
         QueueUnderTest queue = new QueueUnderTest(rules, paging);
         paging.queue = queue.queue;
@@ -189,7 +190,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void whatWaitsNeedsNoMemoryAndIsLoadedWhenItsTurnComes() {
+    void waitingDeadLettersArePagedOutAndLoadedInTurn() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest queue = withDeadOnDisk(paging);
         assertThat(queue.queue.statistics().heldMessages()).isEqualTo(DeadLettering.MAX_IN_FLIGHT);
@@ -198,7 +199,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void aPurgeTakesWhatOnlyTheLogHas() {
+    void aPurgeDropsPagedOutDeadMessages() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest queue = withDeadOnDisk(paging);
         queue.output.target.confirm(queue.output.deadEntries.get(0), queue.now);
@@ -221,7 +222,7 @@ class AtLeastOnceTest {
                 .toList();
     }
 
-    /** Each dead letter is safe as soon as it is sent: all are, once and in their order, and nothing is left. */
+    /** Confirms each dead letter at once, and checks that all are sent once and in order, and that none is left. */
     private static void requireAllSent(QueueUnderTest queue, PagingTest.PagingLog paging) {
         for (int i = 0; i < queue.output.deadEntries.size(); i++) {
             queue.output.target.confirm(queue.output.deadEntries.get(i), queue.now);
@@ -240,7 +241,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void whatDiedBeforeARestartIsTriedAgainAndNotDelivered() {
+    void aMessageThatDiedBeforeARestartIsDeadLetteredAndNotDelivered() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest before = new QueueUnderTest(rules, paging);
         before.publish("a", "b", "c");

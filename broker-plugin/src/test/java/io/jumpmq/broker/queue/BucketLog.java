@@ -24,7 +24,7 @@ final class BucketLog implements MessageLog {
     final TreeMap<Long, Stored> states = new TreeMap<>();
     final ArrayDeque<Loaded> answers = new ArrayDeque<>();
 
-    /** What it keeps and cannot read. */
+    /** The positions that it has but cannot read. */
     final Set<Long> damaged = new HashSet<>();
 
     boolean stopsAtDamage;
@@ -32,7 +32,7 @@ final class BucketLog implements MessageLog {
     /** Whether it serves a holding queue, which also loads in order. */
     boolean loadsInOrder;
 
-    /** A load ends after so many messages, as if they were large. */
+    /** A load ends after this many messages, as if they were large. */
     int maxMessages = Integer.MAX_VALUE;
 
     /** The actions that wait for a flush; the test runs them. */

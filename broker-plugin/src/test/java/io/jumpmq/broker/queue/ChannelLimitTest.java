@@ -93,7 +93,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void creditThatItsOwnPrefetchForbidsToUseIsReturned() {
+    void creditBeyondThePrefetchLimitIsReturned() {
         QueueConsumer consumer = new QueueConsumer(test.channel, "c1", false, false, 1, true, 0);
         test.queue.add(consumer, test.now);
         test.publish("a", "b");
@@ -115,7 +115,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void liftedLimitServesWhoWaited() {
+    void liftingTheLimitServesWaitingConsumers() {
         QueueConsumer consumer = test.consumeLimited("c1");
         test.publish("a");
         test.channel.heard();

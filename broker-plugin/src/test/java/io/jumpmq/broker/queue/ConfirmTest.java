@@ -102,7 +102,7 @@ class ConfirmTest {
     }
 
     @Test
-    void whateverEndsAMessageEndsItsRecord() {
+    void everyRemovalDeletesTheMessagesRecord() {
         QueueUnderTest limited = new QueueUnderTest(Rules.plain().durable().maxLength(4), log);
         for (String body : List.of("dropped", "expired", "fetched", "rejected", "purged")) {
             Letter letter = Letter.of(body).persistent();
@@ -146,7 +146,7 @@ class ConfirmTest {
     }
 
     @Test
-    void deletedQueueLeavesNothingBehindAndOwesNothing() {
+    void aDeletedQueueLeavesNoRecordAndNoPendingConfirm() {
         publish(Letter.of("a").persistent());
 
         test.queue.delete();

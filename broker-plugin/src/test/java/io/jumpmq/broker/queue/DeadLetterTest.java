@@ -36,7 +36,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void firstDeathIsToldInFull() {
+    void theFirstDeathIsRecordedInFull() {
         Message dead = message(Map.of("kept", "yes"), "60000");
 
         DeadLetter letter = DeadLetter.of(dead, DeathReason.EXPIRED, "q1", "dlx", null, 0, NOW);
@@ -136,7 +136,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void deathForAnotherReasonInTheSameQueueIsAnother() {
+    void aDeathForAnotherReasonGetsItsOwnEntry() {
         DeadLetter first = die(message(Map.of(), null), DeathReason.EXPIRED, "q1");
         DeadLetter second = die(first.message(), DeathReason.REJECTED, "q1");
 
@@ -144,7 +144,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void keysOfTheDeathAreAllThatTheMessageWasSentTo() {
+    void aDeathListsAllRoutingKeysOfTheMessage() {
         Message dead = message(Map.of("CC", List.of("copy1", "copy2")), null);
 
         DeadLetter letter = die(dead, DeathReason.REJECTED, "q1");
@@ -187,7 +187,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void deathsOfOtherKindsThatPublishersWroteAreFoldedToo() {
+    void deathsOfOtherKindsThatPublishersWroteAreMergedToo() {
         FieldTable written = FieldTable.of(Map.of("queue", "q2", "reason", "expired"));
         FieldTable counted = FieldTable.of(Map.of("queue", "q3", "reason", "expired", "count", 7L));
         Message dead = message(Map.of("x-death", List.of(written, counted, "text", written, counted)), null);
@@ -202,7 +202,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void queueThatItDiedInWithoutAConsumersDoingIsACycle() {
+    void returningToAQueueWithoutARejectionIsACycle() {
         DeadLetter letter = dieInTurn("q1", "q2", "q3");
 
         assertThat(letter.closesCycle("q1")).isTrue();
@@ -219,7 +219,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void rejectionOnTheWayRoundBreaksTheCycle() {
+    void aRejectionWithinTheCycleBreaksIt() {
         DeadLetter rejected = die(dieInTurn("q1").message(), DeathReason.REJECTED, "q2");
         DeadLetter letter = die(rejected.message(), DeathReason.EXPIRED, "q3");
 

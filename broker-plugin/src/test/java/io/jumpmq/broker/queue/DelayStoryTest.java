@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A holding queue against a sorted set, under paging, slow loads, failed releases, restarts and steps of the system clock. */
+/**
+ * Compares a holding queue with a sorted set, under paging, slow loads, failed releases, restarts and jumps of the
+ * system clock.
+ */
 class DelayStoryTest implements QueueOutput, DelayOutput {
     private record Pending(long dueMillis, int number) {}
 
@@ -41,7 +44,9 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         final TreeSet<Pending> expected = new TreeSet<>(Comparator.comparing(released::get));
         final Set<Pending> taken = new HashSet<>();
 
-        /** What it had taken when the message last had no copy in flight. A restart must not send that again. */
+        /**
+         * The messages that it had confirmed when they last had no copy in flight. A restart must not send those again.
+         */
         final Set<Pending> recorded = new HashSet<>();
 
         boolean isFull;

@@ -22,7 +22,7 @@ class DeliveryOrderTest {
     }
 
     @Test
-    void waitingMessagesGoToTheFirstConsumer() {
+    void waitingMessagesGoToTheFirstConsumerThatSubscribes() {
         test.publish("a", "b");
 
         test.consume("c1", 0);
@@ -71,7 +71,7 @@ class DeliveryOrderTest {
     }
 
     @Test
-    void othersWaitForWhatIsOnItsWayToAClosedChannel() {
+    void otherConsumersWaitForDeliveriesInFlightToAClosedChannel() {
         QueueConsumer first = test.consume("c1", 3);
         test.publish("a", "b", "c", "d");
         List<Delivery> held = test.channel.taken();
@@ -105,7 +105,7 @@ class DeliveryOrderTest {
     }
 
     @Test
-    void onlyWhatCameBackIsRedelivered() {
+    void onlyRequeuedMessagesAreMarkedAsRedelivered() {
         test.publish("a", "b");
         QueueConsumer consumer = test.consume("c1", 1);
         Delivery first = test.channel.taken().get(0);
@@ -140,7 +140,7 @@ class DeliveryOrderTest {
     }
 
     @Test
-    void priorityMeansNothingToAQueueWithout() {
+    void aQueueWithoutPrioritiesIgnoresThem() {
         test.publish(Letter.of("a"));
         test.publish(Letter.of("b").priority(9));
 

@@ -227,7 +227,7 @@ final class ElasticModel {
         } else if (how == Settlement.ACK) {
             acknowledged(one.item);
         } else {
-            addReady(one.item); // A rejected one leaves again as a dead letter.
+            addReady(one.item); // A rejected message leaves again as a dead letter.
             if (how.isDeathOfWorker()) {
                 retries.returned(one.item, isGuilty ? Settlement.REQUEUE : Settlement.RELEASE, nowMillis);
             } else if (how != Settlement.REJECT) {
@@ -308,7 +308,7 @@ final class ElasticModel {
         return assignment.members().stream().allMatch(Assignment.Member::present);
     }
 
-    /** Checks that no consumer waits for nothing. */
+    /** Checks that no consumer is idle while it could get a message. */
     void checkBusy(Assignment assignment, long knownParked, long nowMillis) {
         Map<String, QueueConsumer> active = activeConsumers();
         for (QueueConsumer consumer : consumers) {

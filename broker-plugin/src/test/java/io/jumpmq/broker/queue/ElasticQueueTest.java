@@ -213,7 +213,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aDrainWaitsForTheMembersLoad() {
+    void aCreditDrainWaitsForTheMembersLoad() {
         publish("k", "1");
         test.queue.pageOut(0);
         QueueConsumer consumer = test.consumeLimited("c");

@@ -195,7 +195,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         }
     }
 
-    // What the queue calls.
+    // The calls from the queue.
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
@@ -561,7 +561,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 .noneMatch(other -> other != consumer && idOf(other).equals(idOf(consumer)));
     }
 
-    /** It cancels, or its channel closes, perhaps with deliveries still in flight. */
+    /** A consumer cancels, or its channel closes, perhaps with deliveries still in flight. */
     private void leave(QueueConsumer consumer) {
         model.consumers.remove(consumer);
         if (random.nextBoolean()) {

@@ -20,7 +20,7 @@ class ExclusiveConsumerTest {
     }
 
     @Test
-    void nobodyCanHaveASharedQueueForItself() {
+    void anExclusiveConsumerIsRefusedWhileOthersExist() {
         assertThat(test.tryToConsume("first", false)).isEqualTo(ConsumeOutcome.ACCEPTED);
 
         assertThat(test.tryToConsume("second", true)).isEqualTo(ConsumeOutcome.EXCLUSIVE_USE);

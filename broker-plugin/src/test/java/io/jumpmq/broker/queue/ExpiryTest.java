@@ -62,7 +62,7 @@ class ExpiryTest {
     }
 
     @Test
-    void zeroTimeToLiveMeansNowOrNever() {
+    void zeroTimeToLiveDeliversAtOnceOrNotAtAll() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().messageTtl(0));
         test.publish("missed");
         test.consume("c1", 1);
@@ -75,7 +75,7 @@ class ExpiryTest {
     }
 
     @Test
-    void zeroTimeToLiveDeadLettersWhatNobodyTook() {
+    void zeroTimeToLiveDeadLettersAnUndeliveredMessage() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().messageTtl(0).deadLettering());
 
         test.publish("missed");
@@ -84,7 +84,7 @@ class ExpiryTest {
     }
 
     @Test
-    void expiredMessageIsNeverDeliveredEvenIfNoTimerTold() {
+    void expiredMessageIsNeverDeliveredEvenBeforeTheTimerFires() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().messageTtl(100));
         test.publish("a", "b");
         test.now += 100;
@@ -109,7 +109,7 @@ class ExpiryTest {
     }
 
     @Test
-    void requeuedMessageExpiresByItsFirstClock() {
+    void requeuedMessageKeepsItsOriginalExpiry() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().messageTtl(100).deadLettering());
         QueueConsumer consumer = test.consume("c1", 0);
         test.publish("a");
@@ -123,7 +123,7 @@ class ExpiryTest {
     }
 
     @Test
-    void enormousTimeToLiveIsForEver() {
+    void enormousTimeToLiveDoesNotOverflow() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().messageTtl(Long.MAX_VALUE - 1));
         test.publish("a");
 

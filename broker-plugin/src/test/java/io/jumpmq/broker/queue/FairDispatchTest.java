@@ -23,7 +23,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void consumerWithItsHandsFullIsPassedOver() {
+    void aConsumerAtItsPrefetchLimitIsSkipped() {
         test.consume("c1", 1);
         test.consume("c2", 2);
 
@@ -34,7 +34,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void queueKnowsWhoHasAMessage() {
+    void theQueueKnowsWhichConsumerHasAMessage() {
         QueueConsumer consumer = test.consume("c1", 0);
         test.publish("a");
         Delivery entry = test.channel.taken().get(0);
@@ -48,7 +48,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void acknowledgementMakesRoomForTheNextMessage() {
+    void anAcknowledgementFreesAPrefetchSlot() {
         test.consume("c1", 1);
         test.publish("a", "b");
 
@@ -59,7 +59,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void rejectionMakesRoomForTheNextMessage() {
+    void aRejectionFreesAPrefetchSlot() {
         test.consume("c1", 1);
         test.publish("a", "b");
 
@@ -69,7 +69,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void secondAcknowledgementOfAMessageMakesNoMoreRoom() {
+    void aSecondAcknowledgementFreesNoFurtherSlot() {
         test.consume("c1", 1);
         test.publish("a", "b", "c");
         Delivery first = test.channel.taken().get(0);
@@ -86,7 +86,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void requeuedMessageGoesToWhoeverHasTheTurn() {
+    void aRequeuedMessageGoesToTheNextConsumerInTurn() {
         test.consume("c1", 1);
         test.publish("a");
         test.consume("c2", 1);
@@ -135,7 +135,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void whatIsWrittenOpensTheWindowAgain() {
+    void writtenBytesReopenTheWindow() {
         QueueConsumer slow = test.consumeWithoutAck("slow");
         String body = "x".repeat(QueuePort.WINDOW_BYTES);
         test.publish(body, body);
@@ -170,7 +170,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void consumerThatHasRoomAgainInTimeKeepsItsTurn() {
+    void aConsumerThatRegainsCapacityInTimeKeepsItsTurn() {
         test.consume("c1", 1);
         test.publish("a");
         Delivery held = test.channel.taken().get(0);
@@ -184,7 +184,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void consumerThatHadNoRoomInItsTurnLinesUpBehindTheOthers() {
+    void aConsumerThatWasFullAtItsTurnGoesBehindTheOthers() {
         test.consume("c1", 1);
         test.consume("c2", 0);
         test.publish("a", "b", "c");
@@ -198,7 +198,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void higherPriorityIsServedWhileItHasRoom() {
+    void aHigherPriorityIsServedWhileItHasCapacity() {
         test.consumeWithPriority("low", 0, -1);
         test.consumeWithPriority("high", 2, 10);
         test.consumeWithPriority("usual", 1, 0);
@@ -247,7 +247,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void whatAConsumerHeldStaysUnacknowledgedWhenItLeaves() {
+    void aCancelledConsumersDeliveriesStayUnacknowledged() {
         QueueConsumer consumer = test.consume("c1", 0);
         test.publish("a", "b");
 
@@ -262,7 +262,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void fetchingTakesWhatNoConsumerHasRoomFor() {
+    void aGetTakesAMessageWhileAllConsumersAreFull() {
         test.consume("c1", 1);
         test.publish("a", "b");
 
@@ -276,7 +276,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void countersTellWhatHappened() {
+    void countersRecordEachOperation() {
         test.publish("a", "b", "c");
         test.queue.get(true, test.now);
         Delivery fetched = test.queue.get(false, test.now);
@@ -297,7 +297,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void bytesAreCountedWhereTheMessagesAre() {
+    void bytesAreCountedAsReadyOrUnacknowledged() {
         test.publish("four", "seven77");
         assertThat(test.queue.figures().readyBytes()).isEqualTo(11);
 

@@ -75,8 +75,8 @@ final class KeyedWorkers implements ConsumerEndpoint {
     }
 
     /**
-     * Twelve consumers drain a backlog, the last of them at half speed. Returns the time over the ideal one, in which
-     * all work throughout, or a fast one works on the longest line throughout.
+     * Twelve consumers work off a backlog, the last of them at half speed. Returns the time divided by the ideal time,
+     * in which either all work throughout, or a fast one works on the largest bucket throughout.
      */
     double drain(int messages, int prefetch) {
         for (int i = 0; i < messages; i++) {

@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is said of a delivery that the queue has taken back hits nothing, though the same message is out again. */
+/**
+ * The settlement of a delivery that the queue has taken back has no effect, even if the same message has been delivered
+ * again.
+ */
 class LateAcknowledgementTest {
     private final QueueUnderTest test = new QueueUnderTest(Rules.plain().deadLettering());
     private Delivery first = test.consumeOne("a");
@@ -25,7 +28,7 @@ class LateAcknowledgementTest {
     }
 
     @Test
-    void anAcknowledgement() {
+    void aLateAcknowledgementIsIgnored() {
         test.acknowledge(first);
 
         assertThat(test.queue.unacknowledged()).isEqualTo(1);
@@ -35,7 +38,7 @@ class LateAcknowledgementTest {
     }
 
     @Test
-    void aRejection() {
+    void aLateRejectionIsIgnored() {
         test.queue.settle(Settlement.REJECT, List.of(first), test.now);
 
         assertThat(test.output.deadLetters).isEmpty();
@@ -43,7 +46,7 @@ class LateAcknowledgementTest {
     }
 
     @Test
-    void aReturn() {
+    void aLateRequeueIsIgnored() {
         test.requeue(first, first);
 
         assertThat(test.channel.deliveries).isEmpty();
@@ -51,7 +54,7 @@ class LateAcknowledgementTest {
     }
 
     @Test
-    void aClosingChannel() {
+    void aClosingChannelsLateDeliveriesAreIgnored() {
         test.queue.remove(List.of(), List.of(first), test.now);
 
         assertThat(test.channel.deliveries).isEmpty();
@@ -60,7 +63,7 @@ class LateAcknowledgementTest {
     }
 
     @Test
-    void afterTheQueueWasDeleted() {
+    void aSettlementAfterTheQueuesDeletionIsIgnored() {
         test.queue.delete();
 
         test.acknowledge(second);

@@ -86,7 +86,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void fullQueueRefusesWhenThatIsItsRule() {
+    void aFullQueueWithRejectPublishRefuses() {
         QueueUnderTest test = new QueueUnderTest(
                 Rules.plain().maxLength(1).overflow(REJECT_PUBLISH).deadLettering());
         List<String> answers = new ArrayList<>();
@@ -103,7 +103,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void refusedMessageIsDeadLetteredWhenThatIsTheRule() {
+    void rejectPublishDlxDeadLettersTheRefusedMessage() {
         QueueUnderTest test = new QueueUnderTest(
                 Rules.plain().maxLength(1).overflow(REJECT_PUBLISH_DLX).deadLettering());
         List<String> answers = new ArrayList<>();
@@ -117,7 +117,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void byteLimitRefusesWhatWouldNotFit() {
+    void theByteLimitRefusesAMessageThatWouldNotFit() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().maxLengthBytes(5).overflow(REJECT_PUBLISH));
 
         test.publish("333", "333", "22");
@@ -126,7 +126,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void newLimitHoldsAtOnce() {
+    void aNewLimitAppliesAtOnce() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain());
         test.publish("a", "b", "c");
 

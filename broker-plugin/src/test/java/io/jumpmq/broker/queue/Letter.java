@@ -8,7 +8,7 @@ import io.jumpmq.session.amqp091.BasicFormat;
 import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Spells out messages for tests: a body, and the properties that a queue acts on. */
+/** Builds messages for tests: a body, and the properties that a queue acts on. */
 final class Letter {
     private final String body;
     private String key = "key";
@@ -52,7 +52,7 @@ final class Letter {
         return this;
     }
 
-    /** Surrounds what matters with all the properties that do not. */
+    /** Also sets all properties that a queue does not act on. */
     Letter crowded() {
         crowded = true;
         return this;

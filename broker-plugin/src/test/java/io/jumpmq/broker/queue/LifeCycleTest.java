@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class LifeCycleTest {
     @Test
-    void autoDeleteQueueGoesWithItsLastConsumer() {
+    void anAutoDeleteQueueIsDeletedAfterItsLastConsumer() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().autoDelete());
         QueueConsumer first = test.consume("c1", 0);
         QueueConsumer second = test.consume("c2", 0);
@@ -48,7 +48,7 @@ class LifeCycleTest {
     }
 
     @Test
-    void purgeDropsWhatIsReadyAndNothingElse() {
+    void aPurgeDropsOnlyReadyMessages() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().deadLettering().maxPriority(3));
         test.consume("c1", 1);
         test.publish("held", "a", "b");
@@ -123,7 +123,7 @@ class LifeCycleTest {
     }
 
     @Test
-    void changedDeadLetterExchangeHoldsAtOnce() {
+    void aChangedDeadLetterExchangeAppliesAtOnce() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain());
         test.publish("a");
         Delivery entry = test.queue.get(false, test.now);
@@ -136,7 +136,7 @@ class LifeCycleTest {
     }
 
     @Test
-    void natureOfAQueueCannotChange() {
+    void settingsThatAreFixedAtDeclarationCannotChange() {
         MessageQueue queue = new QueueUnderTest(Rules.plain()).queue;
 
         for (Rules other : List.of(

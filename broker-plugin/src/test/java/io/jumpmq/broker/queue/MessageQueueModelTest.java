@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** Whatever happens to a queue, it says and counts what its model says and counts. */
+/** After any sequence of operations, a queue's outputs and counts equal those of its model. */
 class MessageQueueModelTest {
     private static final int NATURES = 60;
     private static final int RUNS = 12;
@@ -57,7 +57,7 @@ class MessageQueueModelTest {
         }
     }
 
-    /** Something that happens; the seed decides to whom and how, out of what there is at that time. */
+    /** One random operation. The seed chooses its target and arguments from the current state. */
     private record Step(Kind kind, long seed) {
         @Override
         public String toString() {
@@ -68,7 +68,8 @@ class MessageQueueModelTest {
     /** Some 100,000 steps, in queues of many kinds. */
     @Test
     void queueBehavesAsItsModel() {
-        Random natures = new Random(20_261_120); // One for all: the first draws of neighbouring seeds are alike.
+        Random natures = new Random(
+                20_261_120); // One generator serves all runs, because the first draws of neighbouring seeds are alike.
         for (int i = 0; i < NATURES; i++) {
             QueueSettings nature = nature(natures);
             new RandomCommands<>(MessageQueueModelTest::step, steps -> compare(nature, steps)).check(i, RUNS, STEPS);
@@ -108,7 +109,7 @@ class MessageQueueModelTest {
         return settings(random, rules.settings());
     }
 
-    /** Settings of the same nature that differ in what a policy can change. */
+    /** Settings that keep what is fixed at declaration, and differ in what a policy can change. */
     private static QueueSettings settings(Random random, QueueSettings nature) {
         Rules rules = Rules.like(nature);
         rules = random.nextInt(3) == 0 ? rules.messageTtl(20L * random.nextInt(4)) : rules;
@@ -140,7 +141,7 @@ class MessageQueueModelTest {
             real = new RealQueue(nature, now);
         }
 
-        /** Takes a step on both sides, which have to say the same. */
+        /** Applies a step to the queue and the model, and checks that their outputs are equal. */
         void take(Step step) {
             compare(step.toString(), plan(step.kind(), new Random(step.seed())));
         }
@@ -212,7 +213,7 @@ class MessageQueueModelTest {
             return queue -> queue.requeue(some, now);
         }
 
-        /** Acknowledges, rejects or requeues what was delivered once but is not to be acknowledged now. */
+        /** Acknowledges, rejects or requeues a delivery that is no longer outstanding. */
         private Consumer<QueueSubject> settleAgain(Random random) {
             List<Item> shown = new ArrayList<>(model.in(Place.READY));
             shown.removeIf(item -> item.returns == 0);
@@ -298,7 +299,7 @@ class MessageQueueModelTest {
             return on(model.clients(which), random, action);
         }
 
-        /** Does something to one of them, or nothing if there is none. */
+        /** Applies an action to a random element, or does nothing if the list is empty. */
         private static <T> Consumer<QueueSubject> on(List<T> all, Random random, BiConsumer<QueueSubject, T> action) {
             if (all.isEmpty()) {
                 return queue -> {};

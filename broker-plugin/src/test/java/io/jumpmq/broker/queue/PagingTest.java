@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A queue that pages messages out and loads them again, against one that need not: nobody outside can tell. */
+/** A queue that pages messages out must behave exactly like one that keeps them in memory. */
 class PagingTest {
     private static final long NOW = 1_000_000;
 
@@ -44,15 +44,15 @@ class PagingTest {
         final TreeMap<Long, LogListener.Stored> kept = new TreeMap<>();
         final ArrayDeque<Runnable> loads = new ArrayDeque<>();
 
-        /** What it keeps and cannot read. */
+        /** The positions that it has but cannot read. */
         final Set<Long> damaged = new HashSet<>();
 
-        /** A quorum queue's range may take messages of its other line along, which are purged next. */
+        /** A quorum queue's deleted range may include messages of its other priority, which are purged next. */
         private final Set<Long> inDeletedRange = new HashSet<>();
 
         long now = NOW;
 
-        /** How many messages it has given back. */
+        /** How many messages it has loaded. */
         int read;
 
         @Nullable MessageQueue queue;
@@ -83,7 +83,7 @@ class PagingTest {
 
         @Override
         public void returned(QueueEntry entry) {
-            // Not of interest.
+            // These tests do not check this call.
         }
 
         @Override
@@ -205,7 +205,7 @@ class PagingTest {
         return Integer.parseInt(body(entry).substring(1));
     }
 
-    /** Of the body of this number. */
+    /** The length of the body with this number. */
     private static int length(int number) {
         return 1 + Integer.toString(number).length();
     }
@@ -370,7 +370,7 @@ class PagingTest {
     }
 
     @Test
-    void whatCameBackNeedsNoMemoryEitherAndIsLoadedInItsOrder() {
+    void requeuedMessagesArePagedOutAndLoadedInOrder() {
         for (int i = 0; i < 40; i++) {
             queue.publish(message(i, true), null, NOW);
         }
@@ -400,7 +400,7 @@ class PagingTest {
     }
 
     @Test
-    void whatCameBackIsLoadedHoweverMuchHasComeBehindIt() {
+    void aRequeuedMessageIsLoadedHoweverManyFollowIt() {
         publish(0, 1);
         queue.settle(Settlement.REQUEUE, List.of(Objects.requireNonNull(queue.get(false, NOW))), NOW);
         queue.pageOut(0);
@@ -414,7 +414,7 @@ class PagingTest {
     }
 
     @Test
-    void whatCameBackAndIsPagedOutExpiresInItsTime() {
+    void aRequeuedAndPagedOutMessageExpiresOnTime() {
         MessageQueue ageing =
                 queue(Rules.plain().messageTtl(1_000).deadLettering().settings());
         ageing.publish(message(0, true), null, NOW);
@@ -454,7 +454,7 @@ class PagingTest {
     }
 
     @Test
-    void whatTheLogHasFromBeforeComesFirstAndIsCalledRedeliveredWhereItMayBe() {
+    void recoveredMessagesComeFirstAndAreMarkedIfPossiblyDelivered() {
         for (int i = 0; i < 20; i++) {
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), Long.MAX_VALUE, 0, null));
         }
@@ -469,7 +469,7 @@ class PagingTest {
     }
 
     @Test
-    void aQueueWithPrioritiesKnowsItsFirstAfterARestart() {
+    void aPriorityQueueFindsItsHeadAfterARestart() {
         QueueSettings settings = Rules.plain().maxPriority(5).settings();
         MessageQueue priorities = queue(settings);
         for (int i = 0; i < 20; i++) {
@@ -502,7 +502,7 @@ class PagingTest {
     }
 
     @Test
-    void whatExpiredWhileItWasPagedOutIsNeverDelivered() {
+    void aMessageThatExpiredWhilePagedOutIsNeverDelivered() {
         for (int i = 0; i < 30; i++) {
             long expires = i < 25 ? NOW - 1 : Long.MAX_VALUE;
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), expires, 0, null));
@@ -514,7 +514,7 @@ class PagingTest {
     }
 
     @Test
-    void whoFetchesWaitsWhenTheHeadHasExpiredAndTheRestIsPagedOut() {
+    void aGetWaitsWhenTheHeadHasExpiredAndTheRestIsPagedOut() {
         for (int i = 0; i < 2; i++) {
             long expires = i == 0 ? NOW + 10 : Long.MAX_VALUE;
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), expires, 0, null));
@@ -531,7 +531,7 @@ class PagingTest {
     }
 
     @Test
-    void aLengthLimitDropsWhatIsPagedOutToo() {
+    void aLengthLimitDropsPagedOutMessagesToo() {
         QueueSettings limited = Rules.plain().maxLength(10).settings();
         MessageQueue shortQueue = queue(limited);
         for (int i = 0; i < 40; i++) {
@@ -544,7 +544,7 @@ class PagingTest {
     }
 
     @Test
-    void whatTheLogCannotGiveBackIsGone() {
+    void aMessageThatTheLogCannotLoadLeavesTheQueue() {
         queue.recover(new LogListener.Recovered(0, 9, 10, 50, -1, List.of()), 0, () -> {});
         assertThat(queue.awaitsLoad(false, NOW)).isTrue();
         log.answerAll();
@@ -560,7 +560,7 @@ class PagingTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0b0100, 0b0001, 0b1000, 0b0111, 0b0110, 0b1001})
-    void whatCannotBeReadIsPassedOverHoweverOftenTheRestIsPagedOut(int damaged) {
+    void anUnreadableMessageStaysSkippedWhenTheRestIsPagedOutAgain(int damaged) {
         publish(0, 4);
         List<Integer> whole = new ArrayList<>(List.of(0, 1, 2, 3));
         for (int position = 0; position < 4; position++) {
@@ -588,7 +588,7 @@ class PagingTest {
     }
 
     @Test
-    void whatIsPagedOutExpiresInItsTimeThoughNobodyComes() {
+    void aPagedOutMessageExpiresOnTimeWithoutConsumers() {
         MessageQueue ageing =
                 queue(Rules.plain().messageTtl(1_000).deadLettering().settings());
         for (int i = 0; i < 40; i++) {
@@ -605,7 +605,7 @@ class PagingTest {
     }
 
     @Test
-    void whatWasStoredBeforeARestartExpiresInItsTimeThoughNobodyComes() {
+    void aRecoveredMessageExpiresOnTimeWithoutConsumers() {
         for (int i = 0; i < 40; i++) {
             log.kept.put((long) i, new LogListener.Stored(i, message(i, true), NOW + 10 + i, 0, null));
         }

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue without a data structure: every question is answered by looking at all messages and all consumers that there
- * ever were. Slow, and plain enough to be believed.
+ * A naive queue that answers every question by scanning all messages and consumers that it has ever had. It is slow,
+ * but simple enough to be trusted.
  */
 final class QueueModel implements QueueSubject {
     enum Place {
@@ -86,7 +86,7 @@ final class QueueModel implements QueueSubject {
 
     private @Nullable Client active;
 
-    /** Left, and until when nobody is served unless all that they held is settled. */
+    /** The consumers that have left, each with the time until which deliveries wait for its unsettled messages. */
     private final Map<Client, Long> awaited = new LinkedHashMap<>();
 
     private long positions;
@@ -110,7 +110,7 @@ final class QueueModel implements QueueSubject {
         renewLease(now);
     }
 
-    // What there is.
+    // Queries.
 
     List<Item> in(Place place) {
         return items.values().stream()
@@ -516,7 +516,7 @@ final class QueueModel implements QueueSubject {
         events.add("c" + client.number + " gets " + item);
     }
 
-    /** Who can be served again lines up at the end. */
+    /** Consumers that have capacity again join the end of the line. */
     private void lineUp() {
         if (challenger() != null && heldBy(active) == 0) {
             active.inLine = false;

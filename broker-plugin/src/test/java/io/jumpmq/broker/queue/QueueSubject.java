@@ -5,8 +5,8 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import java.util.List;
 
 /**
- * What the model test can do to a queue, with messages and consumers called by number. The queue itself and its model
- * both answer; what they answer has to be equal.
+ * The operations of the model test, with messages and consumers identified by numbers. The queue and its model both
+ * implement it, and their answers must be equal.
  */
 interface QueueSubject {
     /** A consumer's terms. */
@@ -51,9 +51,9 @@ interface QueueSubject {
 
     void tick(long now);
 
-    /** Everything that was said since the last time, in order. */
+    /** All outputs since the last call, in order. */
     List<String> heard();
 
-    /** All that can be asked of the queue, in one line. */
+    /** All of the queue's statistics in one line. */
     String summary();
 }

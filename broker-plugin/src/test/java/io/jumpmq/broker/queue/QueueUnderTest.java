@@ -38,7 +38,7 @@ final class QueueUnderTest {
         queue.publish(letter.message(), null, now);
     }
 
-    /** A consumer that acknowledges, with so many messages in hand at most; 0: any number. */
+    /** Adds a consumer that acknowledges, with this prefetch limit; 0 for none. */
     QueueConsumer consume(String tag, int prefetch) {
         return add(new QueueConsumer(channel, tag, false, false, prefetch, false, 0));
     }
@@ -86,7 +86,7 @@ final class QueueUnderTest {
         queue.settle(Settlement.REQUEUE, List.of(entries), now);
     }
 
-    /** Time passes and the queue is told. */
+    /** Advances the clock, and ticks the queue. */
     void pass(long millis) {
         now += millis;
         queue.tick(now);

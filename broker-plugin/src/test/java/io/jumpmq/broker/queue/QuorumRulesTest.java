@@ -94,7 +94,7 @@ class QuorumRulesTest {
                 .containsExactly(0);
     }
 
-    /** Lets the head come back so often. */
+    /** Requeues the head this many times. */
     private static void comeBack(QueueUnderTest test, int times) {
         for (int i = 0; i < times; i++) {
             Delivery entry = test.queue.get(false, test.now);

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The queue itself, behind the numbers of {@link QueueSubject}. */
+/** Adapts the real queue to {@link QueueSubject}. */
 final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, MessageLog {
     private final MessageQueue queue;
     private final List<String> events = new ArrayList<>();
@@ -181,7 +181,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
                 + counters.deaths(DeathReason.DELIVERY_LIMIT);
     }
 
-    // What the queue says.
+    // The queue's outputs.
 
     @Override
     public void deliver(QueueConsumer consumer, Delivery delivery) {
@@ -239,7 +239,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
 
     @Override
     public void returned(QueueEntry entry) {
-        // The model does not know of it.
+        // The model does not have this call.
     }
 
     @Override
@@ -306,7 +306,9 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
         return id + (delivery.redelivered() ? " again " : " ") + delivery.deliveryCount();
     }
 
-    /** How messages were delivered last. One that died without that is nothing that a channel could name. */
+    /**
+     * The last delivery of each message. A message that died undelivered is left out, since no channel could settle it.
+     */
     private List<Delivery> delivered(List<Integer> wanted) {
         return wanted.stream().map(deliveries::get).filter(Objects::nonNull).toList();
     }

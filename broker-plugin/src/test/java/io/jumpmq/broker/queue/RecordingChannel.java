@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A channel that remembers what its consumers were told. */
+/** A channel that records the calls for its consumers. */
 public final class RecordingChannel implements ConsumerEndpoint {
     /** What was delivered and not yet {@linkplain #taken taken}. */
     final List<Delivery> deliveries = new ArrayList<>();

@@ -8,7 +8,7 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A broker that remembers what its queue asked of it. */
+/** A broker that records its queue's calls. */
 final class RecordingOutput implements QueueOutput {
     /** {@code "body reason"} for each dead letter. */
     final List<String> deadLetters = new ArrayList<>();

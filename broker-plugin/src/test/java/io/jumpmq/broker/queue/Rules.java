@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Spells out queue settings for tests: a plain transient queue, and what is said to differ. */
+/** Builds queue settings for tests, starting from a plain transient queue. */
 final class Rules {
     private boolean quorum;
     private boolean durable;
@@ -33,7 +33,7 @@ final class Rules {
         return new Rules();
     }
 
-    /** The rules that are fixed when a queue is declared, as they are there. */
+    /** Copies the settings that are fixed when a queue is declared. */
     static Rules like(QueueSettings settings) {
         Rules rules = new Rules();
         rules.quorum = settings.quorum();

@@ -63,7 +63,7 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void successorWaitsForWhatIsOnItsWayToAClosedChannel() {
+    void theSuccessorWaitsForDeliveriesInFlightToAClosedChannel() {
         QueueConsumer first = test.consume("c1", 3);
         test.consume("c2", 0);
         test.publish("a", "b", "c", "d");
@@ -139,7 +139,7 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void roomOfAWaitingConsumerMeansNothing() {
+    void aStandbyConsumersCapacityIsIgnored() {
         test.consume("c1", 1);
         QueueConsumer waiting = test.consume("c2", 0);
         test.publish("a", "b");
@@ -151,7 +151,7 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void nobodyCanHaveTheQueueForItself() {
+    void anExclusiveConsumerIsRefused() {
         assertThat(test.tryToConsume("c1", true)).isEqualTo(ConsumeOutcome.EXCLUSIVE_USE);
         assertThat(test.queue.figures().consumers()).isZero();
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue whose log holds messages back, with a clock that the test moves and a disk that flushes when it is told to. */
 class WriteBehindLogTest {
-    /** So many unconfirmed messages are worth the longest wait. */
+    /** With this many unconfirmed messages, a publisher can bear the longest delay. */
     private static final int MANY = 1_000;
 
     private static final long LONGEST_MILLIS = 45;
@@ -51,7 +51,7 @@ class WriteBehindLogTest {
     private final List<String> confirmed = new ArrayList<>();
     private final List<String> unflushed = new ArrayList<>();
 
-    /** Flushed, or acknowledged. */
+    /** The messages that were flushed or acknowledged. */
     private final Set<String> safe = new HashSet<>();
 
     private long appended = -1;
@@ -169,7 +169,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void whatIsAcknowledgedInTimeIsConfirmedAndNeverWritten() {
+    void aMessageThatIsAcknowledgedInTimeIsConfirmedAndNeverWritten() {
         learn(0, 0);
         Delivery delivery = publish("a", 1);
         assertThat(confirmed).isEmpty();
@@ -182,7 +182,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void whatIsNotIsWrittenAndConfirmedByTheDisk() {
+    void aMessageThatIsNotAcknowledgedInTimeIsWrittenAndThenConfirmed() {
         learn(0, 0);
         publish("a", MANY);
         acknowledge(publish("b", MANY));
@@ -196,7 +196,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void whoWaitsForEachConfirmDoesNotWaitBehindThePatient() {
+    void aPublisherThatWaitsForEachConfirmIsNotDelayedByHeldMessages() {
         learn(0, 0);
         publish("patient", MANY);
         publish("impatient", 1);
@@ -206,7 +206,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void aConsumerThatIsSlowerThanTheDiskIsWaitedForOnlyWithManyUnderWay() {
+    void aConsumerThatIsSlowerThanTheDiskIsAwaitedOnlyWithManyUnconfirmed() {
         learn(5, 0);
         publish("alone", 1);
         publish("one of many", MANY);
@@ -233,7 +233,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void whatNoPublisherWouldSendAgainIsWrittenAtOnce() {
+    void aMessageWithoutAConfirmIsWrittenAtOnce() {
         learn(0, 0);
         publish("held", MANY);
         test.publish("without a confirm");
@@ -283,7 +283,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void aStopWritesAll() {
+    void aStopWritesAllHeldMessages() {
         learn(0, 0);
         publish("a", MANY);
         log.stop();
@@ -294,14 +294,14 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void theLogHasAMessageBeforeItHearsOfItsReturn() {
+    void aMessageIsWrittenBeforeItsRequeueIsRecorded() {
         learn(0, 0);
         test.requeue(publish("a", MANY));
 
         assertThat(disk.records).containsExactly("+a", "^a");
     }
 
-    /** A former home hands a message over once more, and waits for all that the queue has taken. */
+    /** A former leader may send a message again, and wait for all that the queue has accepted. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void eachIsConfirmedOnceAndOnlyWhenItIsSafe(long seed) {

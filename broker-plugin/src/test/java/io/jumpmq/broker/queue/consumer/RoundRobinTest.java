@@ -42,7 +42,7 @@ class RoundRobinTest {
     }
 
     @Test
-    void whoDidNotEnterHasNoTurn() {
+    void anUnregisteredConsumerGetsNoTurn() {
         QueueConsumer stranger = consumer(0);
 
         roundRobin.join(stranger);

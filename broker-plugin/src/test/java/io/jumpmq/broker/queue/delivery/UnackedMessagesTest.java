@@ -28,7 +28,7 @@ class UnackedMessagesTest {
     }
 
     @Test
-    void anAttemptIsTakenOnceAndNoOtherInItsPlace() {
+    void anAttemptIsRemovedOnceAndNeverRemovesAnother() {
         QueueEntry entry = entry(5);
         int first = unacked.add(entry);
         assertThat(unacked.take(5, first + 1)).isNull();
@@ -43,10 +43,10 @@ class UnackedMessagesTest {
         assertThat(unacked.count()).isZero();
     }
 
-    /** Strides of powers of two are what a consumer of many leaves behind that does not acknowledge. */
+    /** One of many consumers that does not acknowledge leaves positions with a stride that may be a power of two. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 1024, 1L << 32, 1_000_003})
-    void itFindsWhatAMapFinds(long stride) {
+    void behavesLikeAMap(long stride) {
         SplittableRandom random = new SplittableRandom(stride);
         Map<Long, Integer> expected = new HashMap<>();
         List<Long> positions = new ArrayList<>();

@@ -31,7 +31,7 @@ class ConfirmWindowTest {
     }
 
     @Test
-    void anUnbrokenRunIsToldAtOnce() {
+    void consecutiveConfirmsAreSentAsOne() {
         open(3);
         window.settle(1, true);
         window.settle(2, true);
@@ -42,7 +42,7 @@ class ConfirmWindowTest {
     }
 
     @Test
-    void aSlowOneHoldsBackNobodyElse() {
+    void aSlowConfirmDelaysNoOther() {
         open(3);
         window.settle(3, true);
         window.settle(2, false);
@@ -55,7 +55,7 @@ class ConfirmWindowTest {
     }
 
     @Test
-    void whatWasToldDoesNotBreakARun() {
+    void aConfirmThatWasSentEarlyDoesNotBreakARun() {
         open(4);
         window.settle(2, true);
         window.settle(4, true);
@@ -67,7 +67,7 @@ class ConfirmWindowTest {
     }
 
     @Test
-    void aNackIsToldAlone() {
+    void aNackIsSentSeparately() {
         open(3);
         window.settle(1, true);
         window.settle(2, false);
@@ -87,9 +87,9 @@ class ConfirmWindowTest {
         assertThatThrownBy(() -> window.settle(2, true)).isInstanceOf(IllegalStateException.class);
     }
 
-    /** Random orders: each number is told exactly once, as it was settled, and never before. */
+    /** In random orders, each number is confirmed exactly once, with its outcome, and never before it is settled. */
     @Test
-    void eachNumberIsToldOnceAndRightly() {
+    void eachNumberIsConfirmedOnceWithItsOutcome() {
         for (long seed = 0; seed < 300; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             ConfirmWindow subject = new ConfirmWindow();
@@ -118,7 +118,7 @@ class ConfirmWindowTest {
         }
     }
 
-    /** Takes "and before" to mean all that was not told, as a client does. */
+    /** Interprets "multiple" as a client does: it covers all earlier unconfirmed numbers. */
     private record Hearing(TreeMap<Long, Boolean> heard) implements ConfirmWindow.Output {
         @Override
         public void ack(long sequenceNumber, boolean multiple) {

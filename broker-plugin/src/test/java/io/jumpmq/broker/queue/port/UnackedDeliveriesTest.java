@@ -25,7 +25,7 @@ class UnackedDeliveriesTest {
     }
 
     @Test
-    void oneThatStaysCostsNoRoomForThoseThatComeAndGo() {
+    void oneOldDeliveryDoesNotMakeTheBufferGrow() {
         UnackedDeliveries<String> unacked = new UnackedDeliveries<>();
         unacked.add("stays");
         for (int i = 0; i < 100_000; i++) {
@@ -41,7 +41,7 @@ class UnackedDeliveriesTest {
     }
 
     @Test
-    void itDoesWhatASortedMapDoes() {
+    void behavesLikeASortedMap() {
         for (long seed = 0; seed < 300; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             UnackedDeliveries<Long> unacked = new UnackedDeliveries<>();
