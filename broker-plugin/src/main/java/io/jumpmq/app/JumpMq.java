@@ -169,6 +169,7 @@ public final class JumpMq implements AutoCloseable {
         String rabbitMqVersion = Options.DEFAULT_RABBITMQ_VERSION;
         boolean writesBehind = true;
         boolean proxyProtocol;
+        boolean shovelsConnect = true;
         final List<byte[]> definitions = new ArrayList<>();
 
         @Nullable ClusterSettings cluster;
@@ -372,6 +373,12 @@ public final class JumpMq implements AutoCloseable {
         /** Whether a persistent message may wait a moment for its acknowledgement before it is written; true by default. */
         public Builder writeBehind(boolean enabled) {
             writesBehind = enabled;
+            return this;
+        }
+
+        /** Whether shovels may open network connections; true by default. */
+        public Builder shovelConnections(boolean allowed) {
+            shovelsConnect = allowed;
             return this;
         }
 

@@ -84,7 +84,7 @@ final class RunningBroker implements AutoCloseable {
                 settings.maxConnections,
                 new ServerProperties(node)::current,
                 node.connections());
-        this.shovels = ShovelWiring.attach(node, authenticator);
+        this.shovels = ShovelWiring.attach(settings, node, authenticator);
         node.availability().listen(new Serving());
     }
 

@@ -244,6 +244,7 @@ final class ServerCommand implements Callable<Integer> {
         builder.rabbitMqVersion(settings.get(Options.RABBITMQ_VERSION));
         builder.defaultDeliveryLimit(settings.get(Options.DEFAULT_DELIVERY_LIMIT));
         builder.writeBehind(settings.get(Options.STORE_WRITE_BEHIND));
+        builder.shovelConnections(settings.get(Options.SHOVEL_CONNECTIONS));
         builder.port(-1).proxyProtocol(settings.get(Options.PROXY_PROTOCOL));
         new ListenerSettings(settings, host).wanted().forEach(builder::listen);
         settings.find(Options.CLUSTER_NAME).ifPresent(builder::clusterName);

@@ -4,9 +4,11 @@ import io.jumpmq.broker.ShovelWorkers.Status;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.Shovels;
+import io.jumpmq.config.Options;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.transport.shovel.RemoteEndpoint;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.slf4j.Logger;
@@ -18,13 +20,30 @@ final class ShovelWiring {
 
     private ShovelWiring() {}
 
-    static Shovels attach(Node node, Authenticator authenticator) {
-        Endpoint.Connector remote = (request, owner) -> {
-            throw new AmqpException(ReplyCode.NOT_ALLOWED, "this node makes no outgoing connections");
-        };
+    static Shovels attach(JumpMq.Builder settings, Node node, Authenticator authenticator) {
+        Endpoint.Connector remote = (request, owner) -> connect(settings, node, request, owner);
         return Shovels.attach(
                 node.broker(),
                 new Shovels.Wiring(authenticator, remote, BasicFormat.INSTANCE, node::clusterName, ShovelWiring::log));
+    }
+
+    private static Endpoint connect(
+            JumpMq.Builder settings, Node node, Endpoint.Request request, Endpoint.Owner owner) {
+        if (!settings.shovelsConnect) {
+            throw new AmqpException(
+                    ReplyCode.NOT_ALLOWED,
+                    "outgoing connections are turned off by " + Options.SHOVEL_CONNECTIONS.key());
+        }
+        try {
+            Class.forName("com.rabbitmq.client.ConnectionFactory");
+        } catch (ClassNotFoundException e) {
+            throw new AmqpException(
+                    ReplyCode.NOT_IMPLEMENTED, "a URI with a host needs com.rabbitmq:amqp-client on the class path");
+        }
+        long maxBytes = Math.min(
+                settings.connections.maxMessageBytes(),
+                node.memory().connections().maxBytes());
+        return RemoteEndpoint.open(request, owner, BasicFormat.INSTANCE, Math.toIntExact(maxBytes));
     }
 
     private static void log(Shovel shovel, Status status) {

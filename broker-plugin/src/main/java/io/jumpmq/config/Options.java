@@ -157,6 +157,12 @@ public final class Options {
     public static final Option<Long> MAX_MESSAGE_SIZE = new Option<>(
             "max_message_size", Kind.bytes(1, 512L << 20), 16L << 20, "The maximum size of a message body.");
 
+    public static final Option<Boolean> SHOVEL_CONNECTIONS = new Option<>(
+            "jumpmq.shovel.outgoing_connections",
+            Kind.truth(),
+            true,
+            "Whether shovels may open network connections. With false, a shovel whose URI has a host cannot run.");
+
     public static final Option<Boolean> OLD_ADDRESSES = new Option<>(
             "deprecated_features.permit.amqp_address_v1",
             Kind.truth(),
@@ -393,6 +399,7 @@ public final class Options {
                             CONSUMER_TIMEOUT,
                             MAX_MESSAGE_SIZE,
                             OLD_ADDRESSES,
+                            SHOVEL_CONNECTIONS,
                             MEMORY_SHARE,
                             MEMORY_BYTES,
                             DISK_FREE,

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
@@ -12,7 +13,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** TLS for the broker's own HTTPS requests. */
+/** TLS for the broker's own HTTPS requests and shovels. */
 public final class ClientTls {
     private ClientTls() {}
 
@@ -25,12 +26,33 @@ public final class ClientTls {
      */
     public static SSLContext context(boolean verifies, @Nullable Path authorities, int depth)
             throws FileSystemException {
+        return context(verifies, authorities, depth, null);
+    }
+
+    /** The same with the default depth. It has a client certificate if both its PEM file and that of its key are given. */
+    public static SSLContext context(
+            boolean verifies, @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key)
+            throws FileSystemException {
+        PrivateKeyEntry identity = null;
+        if (certificate != null && key != null) {
+            Tls.Chain chain =
+                    new Tls.Chain(certificate, PemFile.read(certificate).certificates());
+            identity = new PrivateKeyEntry(
+                    PemFile.read(key).privateKey("", chain),
+                    chain.certificates().toArray(X509Certificate[]::new));
+        }
+        return context(verifies, authorities, TlsSettings.DEFAULT_DEPTH, identity);
+    }
+
+    private static SSLContext context(
+            boolean verifies, @Nullable Path authorities, int depth, @Nullable PrivateKeyEntry identity)
+            throws FileSystemException {
         List<X509Certificate> trusted =
                 authorities == null ? null : PemFile.read(authorities).certificates();
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
-                    null,
+                    identity == null ? null : Tls.keyManagers(identity),
                     verifies
                             ? new TrustManager[] {PeerVerifier.of(trusted, depth, true, InstantSource.system())}
                             : InsecureTrustManagerFactory.INSTANCE.getTrustManagers(),

@@ -138,7 +138,7 @@ public final class Tls {
         return new Chain(file.path(), file.certificates());
     }
 
-    private static KeyManager[] keyManagers(PrivateKeyEntry identity) throws GeneralSecurityException, IOException {
+    static KeyManager[] keyManagers(PrivateKeyEntry identity) throws GeneralSecurityException, IOException {
         char[] noPassword = {};
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);

@@ -3,7 +3,9 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.jumpmq.management.Api;
 import io.jumpmq.transport.Openssl;
 import io.jumpmq.transport.Tls;
 import java.io.File;
@@ -61,6 +63,11 @@ class EmbeddingTest {
                 System.out.println(status(broker.managementPort(), "PUT", "/api/queues/%2F/q", "{\"durable\":true}"));
                 System.out.println(status(broker.managementPort(), "GET", "/api/overview", ""));
                 System.out.println(status(broker.prometheusPort(), "GET", "/metrics", ""));
+                String shovel = """
+                    {"value": {"src-uri": "amqp://", "src-queue": "q", "dest-uri": "%s"}}""".formatted(broker.uri());
+                status(broker.managementPort(), "PUT", "/api/parameters/shovel/%2F/s", shovel);
+                Api api = Api.of(broker);
+                await().until(() -> api.get(ShovelSite.STATUS).text().contains("needs com.rabbitmq:amqp-client"));
             }
         }
 

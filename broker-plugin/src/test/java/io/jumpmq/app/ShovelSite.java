@@ -13,8 +13,10 @@ import com.rabbitmq.client.GetResponse;
 import io.jumpmq.management.Api;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** A broker as a test of shovels uses it. The bodies of its messages are numbers. */
@@ -77,6 +79,15 @@ final class ShovelSite implements AutoCloseable {
         List<Integer> taken = new ArrayList<>();
         while (taken.size() < count) {
             taken.add(Integer.valueOf(new String(next(queue).getBody(), UTF_8)));
+        }
+        return taken;
+    }
+
+    /** Takes messages until this one has come. Returns them in the order of their first arrival, without repeats. */
+    Set<Integer> takeUpTo(String queue, int last) throws IOException {
+        Set<Integer> taken = new LinkedHashSet<>();
+        while (!taken.contains(last)) {
+            taken.addAll(take(queue, 1));
         }
         return taken;
     }

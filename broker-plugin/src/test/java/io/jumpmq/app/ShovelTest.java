@@ -57,7 +57,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void itDeclaresItsQueueAndMovesMessagesInOrder(boolean connects) throws Exception {
         site.publish("", "a", 0, 200);
         declare(connects, A_TO_B + ", 'src-prefetch-count': 7, 'dest-queue-args': {'x-max-priority': 3}");
@@ -79,7 +79,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void anExchangeSourceKeepsTheKeyAndAddsPropertiesAndHeaders(boolean connects) throws Exception {
         site.channel.queueBind("a", "amq.direct", "eu.order");
         declare(connects, """
@@ -103,7 +103,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void itDeletesItselfAfterANumberOfMessagesOrTheQueueLength(boolean connects) throws Exception {
         site.publish("", "a", 0, 50);
         declare(connects, A_TO_B + ", 'src-delete-after': 20");
@@ -120,7 +120,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void anUnroutableMessageWaitsUnlessTheAckModeAllowsLoss(boolean connects) throws Exception {
         String keys = "'src-queue': 'a', 'dest-exchange': 'amq.direct', 'dest-exchange-key': 'k'";
         site.queue("b", Map.of());
@@ -136,7 +136,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void aFullDestinationSlowsTheShovelAndLosesNothing(boolean connects) throws Exception {
         site.queue("b", Map.of("x-max-length", 10, "x-overflow", "reject-publish"));
         site.publish("", "a", 0, 30);
@@ -148,7 +148,7 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void deduplicationDoesNotDiscardAMessageThatReturnsToItsQueue(boolean connects) throws Exception {
         site.queue("b", Map.of("x-deduplication-window", 60_000));
         site.publish("", "b", 0, 5);
@@ -160,11 +160,11 @@ class ShovelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false})
+    @ValueSource(booleans = {false, true})
     void aMissingPredeclaredQueueStopsItUntilARestart(boolean connects) throws Exception {
         site.publish("", "a", 0, 1);
         declare(connects, A_TO_B + ", 'dest-predeclared': true, 'reconnect-delay': 0");
-        site.awaitStatus("reason", "no queue 'b'");
+        site.awaitStatus("reason", "no queue");
         site.queue("b", Map.of());
         site.api.delete(STATUS + "/restart").expect(204);
         assertThat(site.take("b", 1)).containsExactly(0);

@@ -64,7 +64,11 @@ public final class Api {
     }
 
     public static Api of(JumpMq broker) {
-        return new Api(URI.create("http://127.0.0.1:" + broker.managementPort()), "guest", "guest");
+        return at("http://127.0.0.1:" + broker.managementPort());
+    }
+
+    public static Api at(String uri) {
+        return new Api(URI.create(uri), "guest", "guest");
     }
 
     public static boolean isRabbitMq() {

@@ -149,6 +149,10 @@ class ShovelApiTest {
                 .contains("may not connect to vhost");
         assertThat(policymaker.put(SHOVEL, body("amqp://guest@")).expect(400).text())
                 .contains("names another user");
+        for (String asGuest : List.of("amqp://guest:guest@", "amqp://127.0.0.1:" + broker.port())) {
+            assertThat(policymaker.put(SHOVEL, body(asGuest)).expect(400).text())
+                    .contains("other than the default");
+        }
         policymaker
                 .put(SHOVEL, "{\"declared_by\":\"\",\"value\":" + value("amqp://") + "}")
                 .expect(201);

@@ -44,8 +44,8 @@ public interface Endpoint {
         void alarmChanged();
     }
 
-    /** Whether it leads to this cluster, directly or through the network. */
-    boolean isThisCluster();
+    /** The name of the JumpMQ cluster that it leads to once it is open; empty for another product. */
+    String cluster();
 
     /** Whether a resource alarm blocks its target. */
     boolean hasAlarm();
@@ -56,7 +56,7 @@ public interface Endpoint {
     /**
      * Called at most once, on an open destination.
      *
-     * @param isCopy whether the messages come from this cluster, whose deduplication may already know their ids
+     * @param isCopy whether the messages come from the same cluster, whose deduplication may already know their ids
      * @param prepare gives the message to publish, with its exchange
      */
     Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare);

@@ -54,6 +54,7 @@ final class LocalEndpoint implements Endpoint {
     private final Request request;
     private final Loop loop;
     private final Owner owner;
+    private final String cluster;
     private final VirtualHost vhost;
     private final Pacing pacing;
 
@@ -73,11 +74,12 @@ final class LocalEndpoint implements Endpoint {
     private long permittedVersion;
 
     /** @param temporaryName for the queue of an exchange source */
-    LocalEndpoint(Broker broker, Request request, Owner owner, String temporaryName) {
+    LocalEndpoint(Broker broker, Request request, Owner owner, String cluster, String temporaryName) {
         this.broker = broker;
         this.request = request;
         this.loop = request.loop();
         this.owner = owner;
+        this.cluster = cluster;
         this.vhost = broker.catalog().requireVhost(request.uri().vhost());
         this.pacing = broker.backpressure().pacing(loop);
         this.queueName = isTemporary() ? temporaryName : request.end().queue();
@@ -274,8 +276,8 @@ final class LocalEndpoint implements Endpoint {
     }
 
     @Override
-    public boolean isThisCluster() {
-        return true;
+    public String cluster() {
+        return cluster;
     }
 
     @Override

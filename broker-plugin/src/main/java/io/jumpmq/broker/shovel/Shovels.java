@@ -247,7 +247,8 @@ public final class Shovels implements ShovelWorkers {
             return wiring.remote().open(request, owner);
         }
         String temporaryName = "amq.gen-" + hash(broker.incarnation() + "/" + localEndpoints.incrementAndGet());
-        LocalEndpoint endpoint = new LocalEndpoint(broker, request, owner, temporaryName);
+        LocalEndpoint endpoint =
+                new LocalEndpoint(broker, request, owner, wiring.clusterName().get(), temporaryName);
         endpoint.open(wiring.authenticator());
         return endpoint;
     }

@@ -33,6 +33,7 @@ final class Worker implements Transfer.Listener {
 
     private static final long MIN_RETRY_MILLIS = 10;
     private static final long MAX_RETRY_MILLIS = 1_000;
+    private static final long REFRESH_MILLIS = 500;
 
     private final Broker broker;
     private final Shovels.Wiring wiring;
@@ -68,6 +69,7 @@ final class Worker implements Transfer.Listener {
 
     private long retryMillis = MIN_RETRY_MILLIS;
     private boolean isStatusDue;
+    private boolean isRefreshDue;
     private volatile Status status;
 
     /** @param nowMillis since 1970 */
@@ -156,7 +158,9 @@ final class Worker implements Transfer.Listener {
     private void attach(Transfer to) {
         FieldTable hop = Rewriter.hop(wiring.clusterName().get(), source.request(), target.request());
         Rewriter rewriter = new Rewriter(loop, wiring.format(), settings.target(), hop);
-        outlet.attach(target.endpoint().target(source.endpoint().isThisCluster(), rewriter), to);
+        String origin = source.endpoint().cluster();
+        boolean isCopy = !origin.isEmpty() && origin.equals(target.endpoint().cluster());
+        outlet.attach(target.endpoint().target(isCopy, rewriter), to);
         if (to.held() == 0) {
             problem = ""; // Otherwise the same message may fail again, so the status waits for its answer.
         }
@@ -275,6 +279,20 @@ final class Worker implements Transfer.Listener {
                 goal == Transfer.UNLIMITED ? OptionalLong.empty() : OptionalLong.of(goal - forwarded));
         if (!problem.equals(before.reason()) || (before.state() == State.STARTING && state != State.STARTING)) {
             wiring.log().accept(shovel, status);
+        }
+        refreshWhileBusy();
+    }
+
+    /** Messages that arrive while the window is full cause no other event. */
+    private void refreshWhileBusy() {
+        if (!isRefreshDue && held() > 0) {
+            isRefreshDue = true;
+            loop.scheduleTick(
+                    () -> {
+                        isRefreshDue = false;
+                        changed();
+                    },
+                    REFRESH_MILLIS);
         }
     }
 

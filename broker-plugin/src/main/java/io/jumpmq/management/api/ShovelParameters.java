@@ -14,6 +14,8 @@ import java.util.Objects;
 
 /** Reads a shovel from its runtime parameter, and checks that its declarer gains no rights through it. */
 public final class ShovelParameters {
+    private static final String GUEST = "guest";
+
     private ShovelParameters() {}
 
     /**
@@ -38,11 +40,20 @@ public final class ShovelParameters {
         for (ShovelUri uri : shovel.settings().uris()) {
             if (uri.namesFiles() && !call.isAdministrator()) {
                 throw invalid("only an administrator may name cacertfile, certfile or keyfile in a URI");
+            } else if (usesDefaultLogin(uri) && !call.isAdministrator()) {
+                throw invalid("the URI " + uri + " needs a user and a password other than the default ones");
             } else if (uri.isLocal() && (uri.user() == null || uri.password() == null)) {
                 requireUsable(call, uri, declarer);
             }
         }
         return new Command.SetShovel(shovel);
+    }
+
+    /** Everyone knows this login. Only the restriction to localhost protects it, and a shovel is on localhost. */
+    private static boolean usesDefaultLogin(ShovelUri uri) {
+        return (uri.password() != null || !uri.isLocal())
+                && Objects.requireNonNullElse(uri.user(), GUEST).equals(GUEST)
+                && Objects.requireNonNullElse(uri.password(), GUEST).equals(GUEST);
     }
 
     /** Checks an end in this broker that no password protects. */

@@ -1,0 +1,237 @@
+package io.jumpmq.transport.shovel;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultSaslConfig;
+import com.rabbitmq.client.impl.ForgivingExceptionHandler;
+import com.rabbitmq.client.impl.Frame;
+import com.rabbitmq.client.impl.FrameHandlerFactory;
+import com.rabbitmq.client.impl.SocketFrameHandler;
+import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.transport.ClientTls;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to another broker. The client blocks, so it has two threads: a writer for all calls and heartbeats, and a
+ * reader that also runs the client's callbacks. This class keeps the plain socket, because only closing that ends every wait.
+ */
+final class OutgoingConnection {
+    /** The class id, weight and body size, which precede the properties in a header frame. */
+    private static final int HEADER_PREFIX_BYTES = 12;
+
+    private static final int CLOSE_MILLIS = 1_000;
+    private static final int DEFAULT_TIMEOUT_MILLIS = 30_000;
+    private static final int DEFAULT_HEARTBEAT_SECONDS = 10;
+    private static final ThreadFactory THREADS = new DefaultThreadFactory("jumpmq-shovel", true);
+
+    /** Work for the writer. */
+    interface Call {
+        void run() throws IOException, TimeoutException;
+    }
+
+    private final ShovelUri uri;
+    private final int maxBodyBytes;
+    private final Consumer<Throwable> onFailure;
+    private final ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor(THREADS);
+
+    /** Belongs to the loop. Null until {@link #close}. */
+    private @Nullable CompletableFuture<?> closed;
+
+    /** Belongs to the writer. */
+    private @Nullable Connection connection;
+
+    /** Belongs to the reader. */
+    private byte[] lastHeader = {};
+
+    // Guarded by this.
+    private @Nullable Socket socket;
+    private boolean isCut;
+
+    /** @param onFailure called on any thread, also more than once */
+    OutgoingConnection(ShovelUri uri, int maxBodyBytes, Consumer<Throwable> onFailure) {
+        this.uri = uri;
+        this.maxBodyBytes = maxBodyBytes;
+        this.onFailure = onFailure;
+    }
+
+    int timeoutMillis() {
+        int given = number("connection_timeout", 0);
+        return given == 0 ? DEFAULT_TIMEOUT_MILLIS : given;
+    }
+
+    /** Has the writer make a call after all earlier ones, unless the connection is closing. */
+    void execute(Call call) {
+        if (closed == null) {
+            writer.execute(() -> {
+                try {
+                    call.run();
+                } catch (IOException | TimeoutException | RuntimeException | LinkageError e) {
+                    onFailure.accept(e);
+                }
+            });
+        }
+    }
+
+    /** Connects and logs in. Only the writer may call it. */
+    Connection open(String name) throws IOException, TimeoutException {
+        ConnectionFactory factory = new ConnectionFactory() {
+            @Override
+            protected synchronized FrameHandlerFactory createFrameHandlerFactory() {
+                return (address, connectionName) -> new Frames(uri.isTls() ? secure(connect()) : connect());
+            }
+        };
+        factory.setHost("0.0.0.0"); // The client resolves this name, but the socket comes from connect().
+        factory.setVirtualHost(uri.vhost());
+        factory.setUsername(Objects.requireNonNullElse(uri.user(), ConnectionFactory.DEFAULT_USER));
+        factory.setPassword(Objects.requireNonNullElse(uri.password(), ConnectionFactory.DEFAULT_PASS));
+        if ("external".equalsIgnoreCase(uri.options().get("auth_mechanism"))) {
+            factory.setSaslConfig(DefaultSaslConfig.EXTERNAL);
+        }
+        factory.setRequestedHeartbeat(number("heartbeat", DEFAULT_HEARTBEAT_SECONDS));
+        factory.setRequestedChannelMax(Math.min(number("channel_max", 0), ConnectionFactory.DEFAULT_CHANNEL_MAX));
+        factory.setRequestedFrameMax(number("frame_max", 0));
+        factory.setMaxInboundMessageBodySize(maxBodyBytes + 1); // The client's limit is exclusive.
+        factory.setHandshakeTimeout(2 * timeoutMillis()); // The client allows half of it for each step.
+        factory.setChannelRpcTimeout(timeoutMillis());
+        factory.setAutomaticRecoveryEnabled(false);
+        factory.setThreadFactory(THREADS);
+        factory.setHeartbeatExecutor(writer);
+        factory.setSharedExecutor(ImmediateEventExecutor.INSTANCE);
+        factory.setExceptionHandler(new ForgivingExceptionHandler() {
+            @Override
+            protected void log(String message, Throwable failure) {
+                onFailure.accept(failure);
+            }
+        });
+        connection = factory.newConnection(name);
+        return connection;
+    }
+
+    private int number(String option, int otherwise) {
+        String value = uri.options().get(option);
+        return value == null ? otherwise : Integer.parseInt(value);
+    }
+
+    private Socket connect() throws IOException {
+        InetAddress[] addresses = InetAddress.getAllByName(uri.host());
+        for (int i = 0; ; i++) {
+            Socket attempt = newSocket();
+            try {
+                attempt.setTcpNoDelay(true);
+                attempt.connect(
+                        new InetSocketAddress(addresses[i], uri.port()),
+                        Math.max(1, timeoutMillis() / addresses.length));
+                return attempt;
+            } catch (IOException e) {
+                attempt.close();
+                if (i + 1 == addresses.length) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private synchronized Socket newSocket() throws SocketException {
+        if (isCut) {
+            throw new SocketException("the connection was closed");
+        }
+        socket = new Socket();
+        return socket;
+    }
+
+    private Socket secure(Socket plain) throws IOException {
+        boolean verifies = !"verify_none".equals(uri.options().get("verify"));
+        String givenName = uri.options().get("server_name_indication");
+        boolean isNameless = "disable".equals(givenName);
+        String name = givenName == null || isNameless ? uri.host() : givenName;
+        SSLSocket secured =
+                (SSLSocket) ClientTls.context(verifies, file("cacertfile"), file("certfile"), file("keyfile"))
+                        .getSocketFactory()
+                        .createSocket(plain, name, uri.port(), true);
+        SSLParameters parameters = secured.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm(verifies && !isNameless ? "HTTPS" : null);
+        if (givenName != null) {
+            parameters.setServerNames(isNameless ? List.of() : List.of(new SNIHostName(name)));
+        }
+        secured.setSSLParameters(parameters);
+        secured.startHandshake();
+        return secured;
+    }
+
+    private @Nullable Path file(String option) {
+        String name = uri.options().get(option);
+        return name == null ? null : Path.of(name);
+    }
+
+    /** The encoded properties of the message that the reader is delivering. The client's decoded form loses their types and order. */
+    byte[] lastProperties() {
+        return Arrays.copyOfRange(lastHeader, HEADER_PREFIX_BYTES, lastHeader.length);
+    }
+
+    /** Closes in order after the earlier calls, or cuts the socket if that takes too long. It never completes exceptionally. */
+    CompletableFuture<?> close() {
+        if (closed == null) {
+            closed = CompletableFuture.runAsync(this::sayGoodbye, writer)
+                    .orTimeout(CLOSE_MILLIS, TimeUnit.MILLISECONDS)
+                    .handleAsync((done, failure) -> cut());
+            writer.shutdown();
+        }
+        return closed;
+    }
+
+    private void sayGoodbye() {
+        if (connection != null) {
+            connection.abort(CLOSE_MILLIS);
+        }
+    }
+
+    private synchronized @Nullable Void cut() {
+        isCut = true;
+        try {
+            if (socket != null) {
+                socket.close();
+            }
+        } catch (IOException e) {
+            onFailure.accept(e);
+        }
+        return null;
+    }
+
+    /** Notes each header frame before the client decodes it. */
+    private final class Frames extends SocketFrameHandler {
+        Frames(Socket connected) throws IOException {
+            super(connected, null, maxBodyBytes);
+        }
+
+        @Override
+        public @Nullable Frame readFrame() throws IOException {
+            Frame frame = super.readFrame();
+            if (frame != null && frame.getType() == AMQP.FRAME_HEADER) {
+                lastHeader = frame.getPayload();
+            }
+            return frame;
+        }
+    }
+}
