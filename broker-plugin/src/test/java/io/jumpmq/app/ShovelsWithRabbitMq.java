@@ -1,0 +1,127 @@
+package io.jumpmq.app;
+
+import static io.jumpmq.app.ShovelSite.numbers;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.conformance.TestedBroker;
+import io.jumpmq.management.Api;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Shovels to and from RabbitMQ, on processes of the server's jar. It needs the RabbitMQ of {@code .ci/with-rabbitmq}
+ * and fails without it. Its name matches none of Maven's patterns, so it runs only where {@code -Dtest} names it.
+ */
+class ShovelsWithRabbitMq {
+    private static final String VHOST = "shovels";
+    private static final int MESSAGES = 3_000;
+    private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
+
+    private final List<NodeProcess> nodes = new ArrayList<>();
+    private String rabbitUri;
+
+    @TempDir
+    private Path folder;
+
+    @BeforeEach
+    void start() throws Exception {
+        assertThat(TestedBroker.isRabbitMq())
+                .as("run this test with .ci/with-rabbitmq")
+                .isTrue();
+        Api.asGuest().put("vhosts/" + VHOST, "{}").expect(201);
+        rabbitUri = TestedBroker.uri() + "/" + VHOST;
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        for (NodeProcess node : nodes) {
+            node.kill();
+        }
+        if (rabbitUri != null) {
+            Api.asGuest().delete("vhosts/" + VHOST);
+        }
+    }
+
+    private static ShovelSite site(NodeProcess node) throws Exception {
+        return new ShovelSite("amqp://guest:guest@127.0.0.1:" + node.amqpPort(), Api.at(node.uri()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anotherNodeContinuesWhenTheWorkersNodeIsKilled(boolean pulls) throws Exception {
+        NodeProcess.startThree(folder, nodes);
+        try (ShovelSite rabbit = new ShovelSite(rabbitUri, Api.asGuest())) {
+            String runner;
+            try (ShovelSite jumpMq = site(nodes.get(0))) {
+                ShovelSite source = pulls ? rabbit : jumpMq;
+                source.queue("a", QUORUM);
+                source.publish("", "a", 0, MESSAGES);
+                ShovelSite.declare(jumpMq.api, pulls ? rabbitUri : "amqp://", pulls ? "amqp://" : rabbitUri, """
+                    'src-queue': 'a', 'src-prefetch-count': 5,
+                    'dest-queue': 'b', 'dest-queue-args': {'x-queue-type': 'quorum'}""");
+                runner = await().until(
+                                () -> jumpMq.api.get(ShovelSite.STATUS).json(),
+                                status -> status.path("forwarded").asLong() > 0)
+                        .path("node")
+                        .asText();
+            }
+            NodeProcess killed = nodes.stream()
+                    .filter(node -> runner.startsWith(node.name))
+                    .findAny()
+                    .orElseThrow();
+            killed.kill();
+            nodes.remove(killed);
+
+            try (ShovelSite jumpMq = site(nodes.get(0))) {
+                await().alias("the next worker finds messages left")
+                        .until(() -> jumpMq.api
+                                        .get(ShovelSite.STATUS)
+                                        .json()
+                                        .path("forwarded")
+                                        .asLong()
+                                > 0);
+                assertThat((pulls ? jumpMq : rabbit).takeUpTo("b", MESSAGES - 1))
+                        .containsExactlyElementsOf(numbers(0, MESSAGES));
+            }
+        }
+    }
+
+    @Test
+    void aMessageReturnsUnchangedThroughAnExchangeOfRabbitMq() throws Exception {
+        nodes.add(new NodeProcess("n1", folder));
+        try (ShovelSite jumpMq = site(nodes.get(0).startAlone().awaitReady())) {
+            Map<String, Object> headers = Map.of("small", (byte) 1, "flag", true, "list", List.of(1L, 2.5));
+            AMQP.BasicProperties properties = MessageProperties.PERSISTENT_TEXT_PLAIN
+                    .builder()
+                    .headers(headers)
+                    .build();
+            byte[] body = new byte[300_000];
+            jumpMq.queue("a", Map.of());
+            jumpMq.channel.basicPublish("", "a", properties, body);
+            ShovelSite.declare(jumpMq.api, "amqp://", rabbitUri, "'src-queue': 'a', 'dest-exchange': 'amq.topic'");
+            jumpMq.awaitStatus("reason", "no queue takes it");
+
+            jumpMq.api
+                    .put("parameters/shovel/%2F/back", """
+                {"value": {"src-uri": "%s", "src-exchange": "amq.topic", "src-exchange-key": "a",
+                           "dest-uri": "amqp://", "dest-queue": "b"}}""".formatted(rabbitUri))
+                    .expect(201);
+            jumpMq.awaitStatus("forwarded", "1");
+            GetResponse got = jumpMq.next("b");
+            assertThat(got.getProps()).isEqualTo(properties);
+            assertThat(got.getBody()).isEqualTo(body);
+        }
+    }
+}
