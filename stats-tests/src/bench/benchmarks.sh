@@ -11,7 +11,7 @@
 #     connections   thousands of connections, beside RabbitMQ
 #     render        measures nothing
 #   These parts keep their output in results/PART.txt:
-#     elastic, replica, routers, ordered, delayed, deduplication, ring
+#     elastic, replica, routers, ordered, delayed, deduplication, shovel, ring
 #     soak          three nodes under churn; fails unless their memory, descriptors, threads and disk level off
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
@@ -61,6 +61,7 @@ script() {
         ordered) for nodes in 1 3; do NODES=$nodes "$here/ordered.sh"; done ;;
         delayed) "$here/delayed.sh" 5000000 170 ;;
         deduplication) "$here/deduplication.sh" ;;
+        shovel) "$here/shovel.sh" ;;
         soak)
             JUMPMQ_JAVA_OPTS="-XX:NativeMemoryTracking=summary ${JUMPMQ_JAVA_OPTS:-}" \
                 driver -XX:TieredStopAtLevel=1 io.jumpmq.bench.soak.Soak
@@ -108,7 +109,7 @@ scripted=()
 for part; do
     case $part in
         single | tls | quorum | scale | queues | connections) measured+=("$part") ;;
-        elastic | replica | routers | ordered | delayed | deduplication | ring | soak) scripted+=("$part") ;;
+        elastic | replica | routers | ordered | delayed | deduplication | shovel | ring | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;
     esac

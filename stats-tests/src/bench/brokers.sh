@@ -56,7 +56,7 @@ begin_rabbitmq() {
         epmd &
         echo $! >"$folder/ports.pid"
     fi
-    echo '[rabbitmq_consistent_hash_exchange].' >"$folder/plugins"
+    echo "[rabbitmq_consistent_hash_exchange${PLUGINS:+,$PLUGINS}]." >"$folder/plugins"
     HOME=$folder RABBITMQ_CONF_ENV_FILE=$folder/none RABBITMQ_CONFIG_FILE=$folder/rabbitmq.conf RABBITMQ_NODENAME=n$1@localhost \
         RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$((base + 10 * $1)) RABBITMQ_DIST_PORT=$((base + 10 * $1 + 3)) \
         RABBITMQ_MNESIA_BASE=$folder/n$1 RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins \
