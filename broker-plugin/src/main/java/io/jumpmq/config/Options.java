@@ -6,7 +6,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** All settings. RabbitMQ's have its names, meanings and defaults; those of our own begin with {@code jumpmq.} or {@code cluster.}. */
+/**
+ * All settings. Those shared with RabbitMQ have its names, meanings and defaults; JumpMQ's own begin with {@code
+ * jumpmq.} or {@code cluster.}.
+ */
 public final class Options {
     private static final int MAX_PORTABLE_INT = 65_535;
     private static final long TEN_YEARS_MILLIS = 315_360_000_000L;
@@ -370,7 +373,9 @@ public final class Options {
             null,
             "The number of event loop threads. Default: the number of CPU cores.");
 
-    /** In the order of the reference page. Families come after the keys that look like their members. */
+    /**
+     * All options, in the order of the reference page. A family comes after any fixed keys that look like its members.
+     */
     static final List<Option<?>> ALL = Stream.<List<Option<?>>>of(
                     List.of(TCP, NO_TCP, MORE_TCP, TLS, NO_TLS, MORE_TLS, PROXY_PROTOCOL),
                     TLS_OPTIONS.all(),
@@ -443,10 +448,10 @@ public final class Options {
             .flatMap(List::stream)
             .toList();
 
-    /** May be in files of their own, as containers' secrets are. */
+    /** The options whose values may come from separate files, such as a container's secrets. */
     static final Set<Option<?>> SECRETS = Set.of(DEFAULT_USER, DEFAULT_PASSWORD, DEFAULT_VHOST);
 
-    /** Never shown. */
+    /** The options whose values are never shown. */
     static final Set<Option<?>> PASSWORDS = Set.of(
             DEFAULT_PASSWORD,
             LoginOptions.ANONYMOUS_PASSWORD,
@@ -458,19 +463,19 @@ public final class Options {
 
     private Options() {}
 
-    /** Those that want a log file. */
+    /** The options that configure the log file. */
     public static List<Option<?>> fileLog() {
         return ALL.stream()
                 .filter(option -> option.key().startsWith(LOG_FILE.key()))
                 .toList();
     }
 
-    /** The option that a key in a file means, or null. */
+    /** The option for a key in a file, or null. */
     static @Nullable Option<?> ofKey(String key) {
         return first(option -> option.matches(key));
     }
 
-    /** The option that a variable of ours sets, or null. */
+    /** The option that a {@code JUMPMQ_} variable sets, or null. */
     static @Nullable Option<?> ofVariable(String name) {
         return first(option -> !option.isFamily() && option.variable().equals(name));
     }
