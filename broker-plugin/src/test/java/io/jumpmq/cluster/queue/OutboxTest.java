@@ -211,6 +211,12 @@ class OutboxTest {
         });
     }
 
+    private void awaitChecks() {
+        for (int i = 0; i < 5; i++) {
+            node.advance(WatchedFigures.INTERVAL_MILLIS);
+        }
+    }
+
     @Test
     void watchedStatisticsAreSentOnlyWhenTheyChange() {
         long queue = declare();
@@ -226,16 +232,16 @@ class OutboxTest {
             figures.watch(queue);
         });
         assertThat(sent).hasSize(1);
-        node.advance(5_000);
+        awaitChecks();
         sent.clear();
         visited.clear();
-        node.advance(5_000);
+        awaitChecks();
         assertThat(visited).as("an idle queue is not visited").isEmpty();
 
         Message message =
                 new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1]);
         inRound(() -> port.publish(loop, message));
-        node.advance(5_000);
+        awaitChecks();
         assertThat(sent).hasSize(1);
     }
 
