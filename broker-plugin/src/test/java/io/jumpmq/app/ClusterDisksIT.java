@@ -318,7 +318,7 @@ class ClusterDisksIT {
             return;
         }
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            for (int at : new int[] {20, 532}) { // These offsets hit a log's header, or both copies of a note.
+            for (int at : new int[] {20, 532}) { // They hit a log's header, or both slots of the other files.
                 open.seek(at);
                 int there = open.read();
                 open.seek(at);
