@@ -59,7 +59,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A broker in this process: for tests, and for applications that want one of their own.
+ * A broker that runs in this process, for tests and for applications that embed one.
  *
  * <pre>
  * try (JumpMq broker = JumpMq.builder().port(0).start()) {
@@ -70,7 +70,7 @@ import org.slf4j.LoggerFactory;
  */
 @PublicApi
 public final class JumpMq implements AutoCloseable {
-    /** The port of AMQP. */
+    /** The standard AMQP port. */
     public static final int DEFAULT_PORT = 5672;
 
     private static final String VHOST = "/";
@@ -82,7 +82,7 @@ public final class JumpMq implements AutoCloseable {
     private final CertificateWatch certificates;
     private final LoginGuard guard = new LoginGuard(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
 
-    /** Those for AMQP, then those for HTTP; the former keep their ports when the broker is stopped for a while. */
+    /** The AMQP listeners. They reopen on the same ports when an operator stops and starts the broker. */
     private final List<Listener> amqp;
 
     private final List<Listener> http = new CopyOnWriteArrayList<>();
@@ -90,7 +90,7 @@ public final class JumpMq implements AutoCloseable {
     private @Nullable HttpServers servers;
     private volatile @Nullable RunningBroker broker;
 
-    /** What the broker had when an operator last stopped it. */
+    /** Whether the broker had data or peers when an operator last stopped it. */
     private @Nullable Holdings heldWhenStopped;
 
     private boolean closed;
@@ -102,9 +102,11 @@ public final class JumpMq implements AutoCloseable {
         List<Listener> wanted = settings.listeners();
         for (Listener listener :
                 Stream.concat(wanted.stream(), settings.http.stream()).toList()) {
-            listener.requireFree(); // Else a node joins its cluster, serves clients, and ends then.
+            listener.requireFree(); // Fail early, before the node joins its cluster and serves clients.
         }
-        certificates.start(); // A node may wait long for its peers, and its certificate may be the reason.
+        certificates
+                .start(); // Start watching now: the node may wait long for its peers, and its certificate may be the
+                          // reason.
         RunningBroker started;
         try {
             started = run(wanted);
@@ -137,12 +139,12 @@ public final class JumpMq implements AutoCloseable {
         return authenticator.using(settings.backends.http());
     }
 
-    /** A broker's settings, with RabbitMQ's defaults. */
+    /** Creates a builder with RabbitMQ's defaults. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** What a broker is started with. */
+    /** The settings with which a broker starts. */
     @PublicApi
     public static final class Builder {
         List<Protocol> protocols = List.of(new Amqp091(), new Amqp10());
@@ -174,7 +176,7 @@ public final class JumpMq implements AutoCloseable {
 
         @Nullable ClusterSettings cluster;
 
-        /** Null unless it is a router. */
+        /** The router's region; null unless the broker is a router. */
         @Nullable String routerRegion;
 
         @Nullable Path dataDirectory;
@@ -198,19 +200,19 @@ public final class JumpMq implements AutoCloseable {
             user(GUEST, GUEST, User.ADMINISTRATOR);
         }
 
-        /** Where to listen; 0 takes a free port, -1 does not listen. */
+        /** Sets the AMQP port. 0 chooses a free port, and -1 opens none. */
         public Builder port(int newPort) {
             port = newPort;
             return this;
         }
 
-        /** The address to listen on; all by default. */
+        /** Sets the address to listen on; the default is all addresses. */
         public Builder host(String newHost) {
             host = newHost;
             return this;
         }
 
-        /** Listens there, too; through TLS if it is given. */
+        /** Adds an AMQP listener, which uses TLS unless {@code tls} is null. */
         public Builder listen(InetSocketAddress address, @Nullable Tls tls) {
             return listen(new Listener(Listener.Service.AMQP, address, tls));
         }
@@ -226,47 +228,49 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Event loops; as many as there are cores by default. */
+        /** Sets the number of event loops; the default is the number of cores. */
         public Builder threads(int count) {
             threads = count;
             return this;
         }
 
-        /** Beyond which clients are turned away. */
+        /** Sets the maximum number of client connections. Further ones are refused. */
         public Builder maxConnections(int count) {
             maxConnections = count;
             return this;
         }
 
-        /** How much memory messages may take before publishers have to wait; two fifths of the heap by default. */
+        /**
+         * Sets how much memory messages may use before publishers are blocked; the default is two fifths of the heap.
+         */
         public Builder messageMemory(long bytes) {
             messageMemoryBytes = bytes;
             return this;
         }
 
         /**
-         * How much memory all connections together may take for output that clients have not read; an eighth of the heap by
-         * default. Partly received and uncommitted messages may take nine quarters of it, and those of one connection five eighths.
-         * A single message may take up to eight sevenths of it.
+         * Sets how much memory all connections together may use for output that clients have not read; the default is
+         * an eighth of the heap. Other limits follow from this value: partly received and uncommitted messages may use
+         * 9/4 of it in total and 5/8 of it per connection, and a single message may be up to 8/7 of it.
          */
         public Builder connectionMemory(long bytes) {
             connectionMemoryBytes = bytes;
             return this;
         }
 
-        /** Limits of every connection. */
+        /** Sets the limits that apply to every connection. */
         public Builder connections(ConnectionSettings settings) {
             connections = settings;
             return this;
         }
 
-        /** Who may log in from this machine only; guest by default. */
+        /** Sets the users who may log in only from this machine; the default is guest. */
         public Builder loopbackUsers(Set<String> names) {
             loopbackUsers = Set.copyOf(names);
             return this;
         }
 
-        /** How AMQP clients may log in; by a password unless told otherwise. */
+        /** Sets the login mechanisms of AMQP clients; by default they log in with a password. */
         public Builder mechanisms(Mechanisms newMechanisms) {
             mechanisms = newMechanisms;
             return this;
@@ -277,19 +281,19 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** The virtual host that a new broker has; "/" by default. */
+        /** Sets the virtual host that a new broker starts with; the default is "/". */
         public Builder vhost(String name) {
             vhost = name;
             return this;
         }
 
-        /** Nobody is known but those added from here on: not even guest. */
+        /** Removes all users that the builder has so far, including guest. */
         public Builder withoutUsers() {
             users.clear();
             return this;
         }
 
-        /** What the users added here may do on the virtual host; all by default. */
+        /** Sets the permissions of the builder's users in the virtual host; by default they may do everything. */
         public Builder permission(Permission newPermission) {
             permission = newPermission;
             return this;
@@ -303,52 +307,58 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Serves the HTTP API and the web pages on this machine; 0 takes a free port. Nowhere by default. */
+        /**
+         * Serves the HTTP API and the web pages on this loopback port; 0 chooses a free port. By default they are not
+         * served.
+         */
         public Builder management(int newPort) {
             return management(new InetSocketAddress(InetAddress.getLoopbackAddress(), newPort), null);
         }
 
-        /** Serves the HTTP API and the web pages there, too; through TLS if it is given. */
+        /** Adds a listener for the HTTP API and the web pages, which uses TLS unless {@code tls} is null. */
         public Builder management(InetSocketAddress address, @Nullable Tls tls) {
             return listen(new Listener(Listener.Service.MANAGEMENT, address, tls));
         }
 
-        /** Serves metrics to Prometheus on this machine; 0 takes a free port. Nowhere by default. */
+        /** Serves Prometheus metrics on this loopback port; 0 chooses a free port. By default they are not served. */
         public Builder prometheus(int newPort) {
             return prometheus(new InetSocketAddress(InetAddress.getLoopbackAddress(), newPort), null);
         }
 
-        /** Serves metrics to Prometheus there, too; through TLS if it is given. */
+        /** Adds a listener for Prometheus metrics, which uses TLS unless {@code tls} is null. */
         public Builder prometheus(InetSocketAddress address, @Nullable Tls tls) {
             return listen(new Listener(Listener.Service.PROMETHEUS, address, tls));
         }
 
-        /** What the node is called: NAME@HOST, or a name that this machine's is put behind. */
+        /** Sets the node's name, as NAME@HOST. If the name has no host, this machine's host name is appended. */
         public Builder nodeName(String name) {
             nodeName = NodeName.withHost(name);
             return this;
         }
 
-        /** What it is called, with nothing put behind it. */
+        /** Sets the node's name exactly as given, without appending a host name. */
         Builder exactNodeName(String name) {
             nodeName = name;
             return this;
         }
 
-        /** Makes the node one of a cluster. */
+        /** Makes the node a member of a cluster. */
         Builder cluster(ClusterSettings newCluster) {
             cluster = newCluster;
             return this;
         }
 
-        /** Makes it a router of its {@linkplain #cluster cluster}, which has no data directory. */
+        /** Makes the broker a router of its {@linkplain #cluster cluster}. A router has no data directory. */
         Builder router(String region) {
             routerRegion = region;
             dataDirectory = null;
             return this;
         }
 
-        /** What durable queues are that do not say it, in virtual hosts made from now on: {@code classic}, {@code quorum} or {@code elastic}. */
+        /**
+         * Sets the default type of durable queues in new virtual hosts: {@code classic}, {@code quorum} or {@code
+         * elastic}.
+         */
         public Builder defaultQueueType(String type) {
             defaultQueueType = type;
             return this;
@@ -370,7 +380,10 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Whether a persistent message may wait a moment for its acknowledgement before it is written; true by default. */
+        /**
+         * Sets whether the write of a persistent message may wait briefly, in case a consumer acknowledges it first;
+         * true by default.
+         */
         public Builder writeBehind(boolean enabled) {
             writesBehind = enabled;
             return this;
@@ -399,79 +412,99 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** The end of its log, for operators; without it, the log is the application's. */
+        /** Supplies the last log lines, which operators can read through the API. Without this, the API shows none. */
         Builder recentLog(Supplier<List<String>> lines) {
             recentLog = lines;
             return this;
         }
 
-        /** What the cluster is called from this start on; by default as before, and at first as the node. */
+        /**
+         * Sets the cluster's name at this start. Otherwise the stored name stays, and a new cluster has the node's
+         * name.
+         */
         public Builder clusterName(String name) {
             clusterName = name;
             return this;
         }
 
         /**
-         * Definitions, in RabbitMQ's JSON, to import before clients are let in; may be given several times. If they have
-         * users, a new broker has those and no others; if they have virtual hosts, likewise.
+         * Adds definitions in RabbitMQ's JSON format, which are imported before clients may connect. It may be called
+         * several times. If the definitions have users, a new broker gets only those users, and the same holds for
+         * virtual hosts.
          */
         public Builder definitions(byte[] json) {
             definitions.add(json.clone());
             return this;
         }
 
-        /** Where durable queues and persistent messages are kept; without it, everything lives in memory only. */
+        /**
+         * Sets the directory for durable queues and persistent messages. Without one, everything is kept only in
+         * memory.
+         */
         public Builder dataDirectory(Path directory) {
             dataDirectory = directory;
             return this;
         }
 
-        /** Where the jars of plugins are, which bring types of exchanges; without it, there are only JumpMQ's own. */
+        /**
+         * Sets the directory of the plugin jars that provide exchange types. Without one, only the built-in types
+         * exist.
+         */
         public Builder pluginsDirectory(Path directory) {
             pluginsDirectory = directory;
             return this;
         }
 
-        /** How they are kept. */
+        /** Sets the message store's settings. */
         public Builder store(StoreSettings settings) {
             storeSettings = settings;
             return this;
         }
 
-        /** Told, once, when the disk fails; the broker confirms nothing any more then, and should be closed. */
+        /**
+         * Sets a listener that is called once when the disk fails. The broker then confirms nothing more, and should be
+         * closed.
+         */
         public Builder onStoreFailure(Consumer<Throwable> listener) {
             onStoreFailure = listener;
             return this;
         }
 
-        /** Told, once, when a defect has ended the broker, or its cluster has forgotten it; it is closed then, and what was confirmed is safe. */
+        /**
+         * Sets a listener that is called once when an internal error has stopped the broker, or its cluster has
+         * forgotten it. The broker is closed by then, and confirmed messages are safe.
+         */
         public Builder onDefect(Consumer<Throwable> listener) {
             onDefect = listener;
             return this;
         }
 
-        /** When that is completed, a start that still waits for other nodes is given up. */
+        /** Aborts a start that still waits for other nodes when this future completes. */
         Builder giveUpUpon(CompletableFuture<?> stop) {
             givenUp = stop;
             return this;
         }
 
-        /** The clock that starts with the broker, for tests. */
+        /** Sets the clock that starts with the broker, for tests. */
         Builder clock(Supplier<SteadyClock> newClock) {
             clock = newClock;
             return this;
         }
 
         /**
-         * Told when the Java machine has failed, such as for want of memory, in work that is not one connection's: queues or the
-         * catalog may be half changed then. The process should end, and be started again: what was confirmed is on disk.
+         * Sets a listener for JVM errors, such as running out of memory, outside the work of a single connection.
+         * Queues or the catalog may then be inconsistent, so the process should exit and restart. Confirmed messages
+         * are on disk.
          */
         public Builder onFatal(Consumer<Throwable> listener) {
             onFatal = listener;
             return this;
         }
 
-        /** What a new broker has that its definitions do not bring: beside their users, a default one would be a door. */
+        /**
+         * The commands that give a new broker the virtual host and users that its definitions lack. If the definitions
+         * have users, a default user beside them would be a security hole.
+         */
         List<Command> firstCommands() {
             Set<String> brought = new HashSet<>();
             definitions.forEach(json -> brought.addAll(Definitions.sections(json)));
@@ -489,7 +522,7 @@ public final class JumpMq implements AutoCloseable {
             return commands;
         }
 
-        /** Of those who want to use a broker. */
+        /** The authenticator for AMQP clients. */
         Authenticator authenticator(Broker broker, LoginGuard guard) {
             return new Authenticator(broker.catalog()::user, loopbackUsers, mechanisms, guard).using(backends.amqp());
         }
@@ -510,17 +543,17 @@ public final class JumpMq implements AutoCloseable {
             return all;
         }
 
-        /** What it is started with, as operators see it. */
+        /** Sets the settings that operators see through the API. */
         Builder settings(Settings newSettings) {
             settings = newSettings;
             return this;
         }
 
         /**
-         * Starts the broker. When it cannot, it stops in order: what its directory held is there, and counts as before.
+         * Starts the broker. If that fails, it shuts down cleanly, and the data directory keeps its data.
          *
-         * @throws UncheckedIOException when it cannot listen, or not use its directory
-         * @throws IllegalArgumentException when a plugin cannot be used
+         * @throws UncheckedIOException if it cannot listen, or cannot use its data directory
+         * @throws IllegalArgumentException if a plugin cannot be used
          */
         public JumpMq start() {
             try {
@@ -543,7 +576,7 @@ public final class JumpMq implements AutoCloseable {
         });
     }
 
-    /** What operators do with it through the HTTP API. */
+    /** Carries out the commands that operators give through the HTTP API. */
     private final class Operators implements Control {
         @Override
         public Map<String, String> settings() {
@@ -617,7 +650,7 @@ public final class JumpMq implements AutoCloseable {
                 running.node().cluster().self(), running.node().broker().catalog());
     }
 
-    /** Stops the broker in order; the HTTP servers go on, and know who may start it again. */
+    /** Stops the broker cleanly. The HTTP servers keep running, and still know the users who may start it again. */
     private synchronized void pause() {
         RunningBroker running = broker;
         HttpServers servers = this.servers;
@@ -644,12 +677,12 @@ public final class JumpMq implements AutoCloseable {
         LOG.info("The broker has restarted");
     }
 
-    /** The port that it listens on; of several the first. */
+    /** The port of the first AMQP listener. */
     public int port() {
         return amqp.get(0).address().getPort();
     }
 
-    /** Where it listens now. */
+    /** The listeners that are open now. */
     List<Listener> listeners() {
         List<Listener> all = new ArrayList<>();
         RunningBroker running = broker;
@@ -660,12 +693,12 @@ public final class JumpMq implements AutoCloseable {
         return all;
     }
 
-    /** The port of the HTTP API, of several the first; -1: there is none. */
+    /** The port of the first listener of the HTTP API, or -1 if there is none. */
     public int managementPort() {
         return portOf(Listener.Service.MANAGEMENT);
     }
 
-    /** The port for Prometheus, of several the first; -1: there is none. */
+    /** The port of the first Prometheus listener, or -1 if there is none. */
     public int prometheusPort() {
         return portOf(Listener.Service.PROMETHEUS);
     }
@@ -678,41 +711,41 @@ public final class JumpMq implements AutoCloseable {
                 .orElse(-1);
     }
 
-    /** Where a client on this machine finds it, as guest. */
+    /** The AMQP URI with which a client on this machine logs in as guest. */
     public String uri() {
         return "amqp://guest:guest@127.0.0.1:" + port();
     }
 
-    /** Makes a virtual host, unless it is there already. */
+    /** Creates a virtual host, unless it exists already. */
     public void addVhost(String name) {
         administer(new Command.CreateVhost(name, "", Set.of()));
     }
 
-    /** Lets a user do on a virtual host what these patterns over names allow. */
+    /** Sets a user's permissions in a virtual host, as regular expressions for the names of queues and exchanges. */
     public void setPermissions(String vhost, String user, String configure, String write, String read) {
         administer(new Command.SetPermission(vhost, user, Permission.of(configure, write, read)));
     }
 
     /**
-     * Makes a policy for queues and exchanges, or replaces the one of that name; it takes effect at once.
+     * Creates a policy for queues and exchanges, or replaces the one with that name. It takes effect at once.
      *
-     * @param pattern found anywhere in their names
+     * @param pattern a regular expression that may match any part of a name
      * @param definition such as {@code Map.of("max-length", 1000)}
-     * @throws AmqpException when the pattern or a setting makes no sense
+     * @throws AmqpException if the pattern or a setting is invalid
      */
     public void setPolicy(String vhost, String name, String pattern, int priority, Map<String, Object> definition) {
         administer(
                 new Command.SetPolicy(vhost, Policy.of(name, pattern, Policy.Target.ALL, priority, definition, false)));
     }
 
-    /** As {@link #setPolicy}, for bounds that no user's policy can lift. */
+    /** As {@link #setPolicy}, for an operator policy, whose limits no user's policy can raise. */
     public void setOperatorPolicy(
             String vhost, String name, String pattern, int priority, Map<String, Object> definition) {
         administer(
                 new Command.SetPolicy(vhost, Policy.of(name, pattern, Policy.Target.ALL, priority, definition, true)));
     }
 
-    /** Takes a policy away. */
+    /** Deletes a policy. */
     public void deletePolicy(String vhost, String name) {
         administer(new Command.DeletePolicy(vhost, name, false));
     }
@@ -730,13 +763,13 @@ public final class JumpMq implements AutoCloseable {
         return running;
     }
 
-    /** What messages take of the memory. */
+    /** The memory that messages use, in bytes. */
     long heldBytes() {
         RunningBroker running = broker;
         return running == null ? 0 : running.node().broker().memory().heldBytes();
     }
 
-    /** Returns when the change is durable. */
+    /** Carries out a catalog command, and returns when its change is durable. */
     private void administer(Command command) {
         try {
             running().node().broker().commands().administer(List.of(command)).join();
@@ -748,7 +781,10 @@ public final class JumpMq implements AutoCloseable {
         }
     }
 
-    /** Says goodbye to all clients and stops. Whoever calls it while it stops waits, too; after that, nothing happens. */
+    /**
+     * Closes all client connections cleanly, and stops the broker. A call during the stop waits for it, and a later
+     * call does nothing.
+     */
     @Override
     public synchronized void close() {
         if (closed) {

@@ -173,7 +173,9 @@ final class RunningBroker implements AutoCloseable {
             node.broker().queues().interruptClients(true);
             shovels.setPaused(true);
             server.pause(reason + "; connect to another node");
-            LOG.info("Closing and refusing client connections: {}", reason); // Last: the log may be on a stalled disk.
+            LOG.info(
+                    "Closing and refusing client connections: {}",
+                    reason); // Logged last, since the log may be on a stalled disk.
         }
 
         @Override
@@ -225,7 +227,7 @@ final class RunningBroker implements AutoCloseable {
         awaitQueues(node.broker().queues().stopForwarding(), "dead letters or delayed messages may arrive twice");
         if (cluster != null) {
             awaitQueues(node.broker().queues().stopConfirming(), "other nodes may send some messages again");
-            loops.settle(STOP_HOPS, STOP_MILLIS); // The confirms reach the links.
+            loops.settle(STOP_HOPS, STOP_MILLIS); // Lets the confirms reach the links.
             stop("the cluster links", cluster::close);
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();
@@ -243,7 +245,10 @@ final class RunningBroker implements AutoCloseable {
         plugins.close();
     }
 
-    /** Acknowledgements wait for the disk to flush earlier publishes. Without them, their messages would be delivered again. */
+    /**
+     * Waits for the acknowledgements that are deferred until the disk has flushed earlier publishes. If they were lost,
+     * their messages would be delivered again.
+     */
     private void awaitDeferredSettlements() {
         for (long waited = 0;
                 waited < STOP_MILLIS

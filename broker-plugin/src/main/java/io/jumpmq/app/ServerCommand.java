@@ -40,7 +40,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code jumpmq server}: serves until it is told to stop. */
+/** {@code jumpmq server}: runs a broker until a signal or an operator stops it. */
 @Command(
         name = "server",
         description = {
@@ -64,21 +64,23 @@ final class ServerCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final String GUEST = "guest";
 
-    /** The exit code when the disk has failed: nothing may be confirmed any more, so there is nothing to wait for. */
+    /** The exit code after a disk failure. The node exits at once, since it may confirm nothing more. */
     private static final int STORE_FAILED = 3;
 
-    /** The exit code of a server that cannot be what it is told to be. */
+    /** The exit code when the server cannot start with its configuration, or has been removed from its cluster. */
     private static final int REFUSED = 2;
 
-    /** The exit code after a defect, as other commands have it. */
+    /** The exit code after an internal error, as in the other commands. */
     private static final int DEFECT = 70;
-    /** The exit code when the Java machine fails, as for want of memory, where nothing smaller can be given up than the node. */
+    /**
+     * The exit code after a JVM error, such as running out of memory, that affects more than one connection or request.
+     */
     private static final int MACHINE_FAILED = 4;
 
-    /** What messages may take at most of the heap, whatever is set: the rest has to fit, too. */
+    /** The largest share of the heap that messages may use, whatever is configured. The broker needs the rest. */
     private static final double MAX_HEAP_SHARE = 0.9;
 
-    /** What is on its way to the disk takes at most this part of the heap. */
+    /** Unflushed data may use the heap's size divided by this. */
     private static final int UNFLUSHED_HEAP_DIVISOR = 16;
 
     @Mixin
@@ -95,8 +97,8 @@ final class ServerCommand implements Callable<Integer> {
     /**
      * Runs a broker until a signal or an operator stops it, and returns the exit code.
      *
-     * @param host the address of all listeners; null: each has its own
-     * @param role makes it a router, or leaves it a server
+     * @param host the address for all listeners; null if each has its own
+     * @param role turns the builder into that of a router, or leaves it unchanged
      */
     @SuppressWarnings("SystemOut") // Scripts wait for the banner.
     static int serve(Supplier<Settings> sources, @Nullable String host, UnaryOperator<JumpMq.Builder> role) {
@@ -138,7 +140,7 @@ final class ServerCommand implements Callable<Integer> {
         return process.serve(broker);
     }
 
-    /** No thread dies unnoticed; pools replace theirs when a task has failed. */
+    /** Logs an uncaught exception, and exits the process on an {@link Error}. Pools replace their dead threads. */
     private static void onDeath(Thread thread, Throwable failure) {
         if (failure instanceof Error) {
             giveUp(failure);
@@ -146,7 +148,10 @@ final class ServerCommand implements Callable<Integer> {
         LOG.error("Internal error: uncaught exception in thread {}. Please report this.", thread.getName(), failure);
     }
 
-    /** Nothing may be half done for long: ends the process at once, also if there is no memory for a word. */
+    /**
+     * Halts the process at once, since its state may be inconsistent. It halts even if there is no memory left to log
+     * the error.
+     */
     private static void giveUp(Throwable failure) {
         try {
             LOG.error(
@@ -166,7 +171,7 @@ final class ServerCommand implements Callable<Integer> {
         Runtime.getRuntime().halt(STORE_FAILED);
     }
 
-    /** What messages may take. */
+    /** The memory that messages may use, limited to what fits into the heap. */
     static long messageMemory(Settings settings) {
         long heap = Runtime.getRuntime().maxMemory();
         long max = (long) (heap * MAX_HEAP_SHARE);
@@ -194,7 +199,9 @@ final class ServerCommand implements Callable<Integer> {
         return settings.build();
     }
 
-    /** A broker with the first virtual host and user, and the plugins: all that definitions may refer to. */
+    /**
+     * A builder with only what definitions can refer to: the default virtual host, the default user and the plugins.
+     */
     static JumpMq.Builder newBroker(Settings settings) {
         JumpMq.Builder builder = JumpMq.builder()
                 .withoutUsers()
@@ -264,7 +271,10 @@ final class ServerCommand implements Callable<Integer> {
         return builder;
     }
 
-    /** The one that is set has to be there; the one beside the data directory need not. */
+    /**
+     * The plugins directory. A configured one must exist, whereas the default one beside the data directory is
+     * optional.
+     */
     private static Optional<Path> pluginsDirectory(Settings settings) {
         Path data = Path.of(settings.get(Options.DATA_DIRECTORY)).toAbsolutePath();
         return settings.find(Options.PLUGINS_DIRECTORY)
@@ -272,7 +282,10 @@ final class ServerCommand implements Callable<Integer> {
                 .or(() -> Optional.of(data.resolveSibling("plugins")).filter(ServerCommand::isOwnDirectory));
     }
 
-    /** Where the data directory is beside other people's, as in /tmp, theirs must not become a part of the server. */
+    /**
+     * Whether a directory has a trusted owner. In a shared location such as /tmp, another user's directory must not
+     * supply plugins.
+     */
     private static boolean isOwnDirectory(Path path) {
         if (!Files.isDirectory(path)) {
             return false;
@@ -294,7 +307,7 @@ final class ServerCommand implements Callable<Integer> {
         return diskFree(share);
     }
 
-    /** A share of the machine's memory. */
+    /** Converts a share of the machine's memory to bytes. */
     static long diskFree(double share) {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         return (long) (system.getTotalMemorySize() * share);

@@ -11,12 +11,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses what a page of another origin asks a browser to change here, with a password that the browser remembers.
+ * Protects against cross-site request forgery: refuses changes that a page of another origin makes a browser request
+ * with a remembered password.
  *
- * <p>Each header by which browsers tell of the page, {@code Sec-Fetch-Site}, {@code Origin}, {@code Referer}, must name this
- * server if it is there. Where none is, the request may come from a tool, or from an old browser that was told to hide the page:
- * such a browser can be made to send a form, so what only forms are sent as is refused. {@code curl -d} sends the type of a
- * form, too, but does not call itself Mozilla, as all browsers do. Pages that {@link Cors} trusts are taken for our own.
+ * <p>Each of the headers {@code Sec-Fetch-Site}, {@code Origin} and {@code Referer} must name this server if it is
+ * present. A request without any of them may come from a tool, or from an old browser that was told to hide the
+ * referrer. Another site can make such a browser submit a form, so the content types of forms are refused. {@code curl
+ * -d} also sends a form's content type, but is accepted because its user agent does not begin with Mozilla, as that of
+ * every browser does. Origins that {@link Cors} trusts count as this server's own.
  */
 final class Origins {
     private static final HttpString SEC_FETCH_SITE = new HttpString("Sec-Fetch-Site");
@@ -27,9 +29,9 @@ final class Origins {
     private Origins() {}
 
     /**
-     * Lets pass what changes nothing, comes from a page of ours, or of an origin that is trusted.
+     * Accepts a request that changes nothing, or that does not come from a page of an untrusted origin.
      *
-     * @throws HttpError 403
+     * @throws HttpError 403 for any other request
      */
     static void requireOwn(HttpServerExchange exchange, Cors cors) {
         if (exchange.getRequestMethod().equals(Methods.GET)
@@ -57,7 +59,7 @@ final class Origins {
         }
     }
 
-    /** Whether a URL is one of this host's; its path, if any, is of no concern. */
+    /** Whether a URL has this host and port. Its path is ignored. */
     private static boolean names(String url, @Nullable String host) {
         int scheme = url.indexOf("://");
         if (scheme < 0 || host == null) {

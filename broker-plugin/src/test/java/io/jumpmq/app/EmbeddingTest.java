@@ -36,13 +36,13 @@ class EmbeddingTest {
     @TempDir
     Path folder = Path.of("");
 
-    /** Such an application: a broker with all that it has, used over its ports. */
+    /** Such an application. It starts a broker with all its listeners, and uses it over their ports. */
     static final class Application {
         private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
         private Application() {}
 
-        /** Exits with 0 if all is well. */
+        /** Exits with 0 if all checks pass. */
         @SuppressWarnings("SystemOut")
         public static void main(String[] arguments) throws Exception {
             Path certificate = Path.of(arguments[1]);

@@ -20,11 +20,11 @@ import java.util.Base64;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The management API that is tested: of an embedded broker, or of a {@link TestedBroker}. */
+/** A client for the management API under test, either of an embedded broker or of a {@link TestedBroker}. */
 public final class Api {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
-    /** HTTP/1.1, as nearly everybody's: RabbitMQ answers an offer of HTTP/2 with resets. */
+    /** Uses HTTP/1.1, as nearly all tools do. RabbitMQ answers an offer of HTTP/2 with connection resets. */
     private static final HttpClient CLIENT = client();
 
     /** RabbitMQ drops a connection that asks for HTTP/2 together with a body. */
@@ -32,7 +32,7 @@ public final class Api {
         return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     }
 
-    /** Stopped with the process: starting one for each test would test starting. */
+    /** The broker that tests share until the process exits, since starting one for each test would be slow. */
     private static final class Embedded {
         static final JumpMq BROKER = JumpMq.builder()
                 .host("127.0.0.1")
@@ -52,7 +52,7 @@ public final class Api {
         this.password = password;
     }
 
-    /** As guest. */
+    /** A client for the shared or given broker that logs in as guest. */
     public static Api asGuest() {
         return new Api(
                 URI.create(
@@ -99,12 +99,12 @@ public final class Api {
         return what + "-" + UUID.randomUUID();
     }
 
-    /** For a path's segment. */
+    /** Encodes a text as a path segment. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, UTF_8).replace("+", "%20");
     }
 
-    /** What came back. */
+    /** An HTTP response. */
     public record Answer(int status, String text, HttpResponse<byte[]> response) {
         public JsonNode json() {
             try {
@@ -178,13 +178,13 @@ public final class Api {
             if (!isRabbitMq()) {
                 throw e;
             }
-            // It closes connections that it has just offered to keep: once more, on one that is certainly new.
+            // RabbitMQ closes connections that it has just offered to keep alive, so retry once on a new one.
             response = client().send(request, HttpResponse.BodyHandlers.ofByteArray());
         }
         return new Answer(response.statusCode(), new String(response.body(), UTF_8), response);
     }
 
-    /** What is at a path of the server, for somebody who has not logged in. */
+    /** Fetches a path of the server without logging in. */
     Answer page(String path) throws IOException, InterruptedException {
         return send(HttpRequest.newBuilder(base.resolve(path)).build());
     }
