@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The map of the code, kept true: each line may use only the lines below it. */
+/** The layers of the code. Each line may use only the lines below it. */
 class LayersTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -80,9 +80,11 @@ class LayersTest {
                 .check(CLASSES);
     }
 
-    /** A plugin has Java and this: whatever else it showed could never change again. */
+    /**
+     * A plugin sees only the JDK and this package, because any other type in its signatures could never change again.
+     */
     @Test
-    void whatPluginsAreWrittenAgainstStandsAlone() {
+    void thePluginApiDependsOnlyOnTheJdk() {
         classes()
                 .that()
                 .resideInAPackage("io.jumpmq.plugin..")
@@ -104,7 +106,7 @@ class LayersTest {
     }
 
     @Test
-    void theRimsPackagesDoNotKnowEachOther() {
+    void theIoPackagesDoNotDependOnEachOther() {
         slices().matching("io.jumpmq.(transport|management|store|cluster|oauth)..")
                 .should()
                 .notDependOnEachOther()
@@ -112,7 +114,7 @@ class LayersTest {
     }
 
     @Test
-    void commandsAndSettingsDoNotKnowEachOther() {
+    void commandsAndSettingsDoNotDependOnEachOther() {
         slices().matching("io.jumpmq.(cli|config)..")
                 .should()
                 .notDependOnEachOther()
@@ -120,7 +122,7 @@ class LayersTest {
     }
 
     @Test
-    void theWireFormatOfAmqp091IsKnownToThoseAloneWhoSpeakIt() {
+    void onlyAmqp091CodeUsesItsWireFormat() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages("io.jumpmq.amqp..", "io.jumpmq.session.amqp091..", "io.jumpmq.cli.perf..")
@@ -160,7 +162,7 @@ class LayersTest {
     }
 
     @Test
-    void coresKnowNoSocketFileThreadOrClock() {
+    void coresUseNoSocketFileThreadOrClock() {
         noClasses()
                 .that()
                 .resideInAnyPackage(

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Queues are reached through their port alone. */
+/** Other code reaches a queue only through its port. */
 class QueueDoorTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("io.jumpmq");
 
-    /** What changes on a queue's loop, and is nobody's but the queue's own. */
+    /** The classes whose state changes on a queue's loop, and that only the queue may use. */
     private static final Set<String> INSIDE =
             Set.of(MessageQueue.class.getName(), QueueConsumer.class.getName(), QueueEntry.class.getName());
 
@@ -36,13 +36,13 @@ class QueueDoorTest {
     }
 
     @Test
-    void theseArePortsOfQueues() {
+    void onlyTheListedClassesImplementAQueuePort() {
         assertThat(implementations(QueuePort.class))
                 .containsExactly("FailoverQueue", "LocalQueue", "RemoteQueue", "UnreachableQueue");
     }
 
     @Test
-    void theseSubscribe() {
+    void onlyTheListedClassesAreSubscribers() {
         assertThat(implementations(Subscriber.class))
                 .containsExactly(
                         "Binding",
@@ -54,7 +54,7 @@ class QueueDoorTest {
     }
 
     @Test
-    void nobodyElseSeesWhatChangesOnAQueuesLoop() {
+    void noOtherPackageUsesAQueuesMutableState() {
         noClasses()
                 .that()
                 .resideOutsideOfPackages(

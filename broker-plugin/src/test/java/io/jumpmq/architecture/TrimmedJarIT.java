@@ -18,7 +18,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 
-/** The server's jar omits parts of libraries. An upgrade of one, or a new use, must not come to need such a part. */
+/**
+ * The server's jar omits parts of libraries. An upgrade of a library, or a new use of it, must not need such a part.
+ */
 class TrimmedJarIT {
     /** A class of a trimmed library, as class files name it, also for reflection. */
     private static final Pattern LIBRARY_CLASS =

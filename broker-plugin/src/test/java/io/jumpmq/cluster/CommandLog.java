@@ -9,9 +9,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The state machine: every command once, in the order agreed on. It answers a command with its position, a read with what there is. */
+/**
+ * The state machine of the Raft tests. It appends each command once, in the agreed order. It answers a command with its
+ * position, and a read with its content.
+ */
 final class CommandLog implements StateMachine {
-    /** Asks for what is there. */
+    /** A request for the current content. */
     enum Read {
         ALL
     }
@@ -53,7 +56,7 @@ final class CommandLog implements StateMachine {
         return content(commands.size());
     }
 
-    /** What there was when there were so many. */
+    /** The content when the log had this many commands. */
     Content content(int size) {
         return new Content(size, digests.get(size));
     }

@@ -14,7 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which nodes serve while links are cut or nodes stall. n1 leads the catalog, and "12" cuts the way from n1 to n2. */
+/**
+ * Which nodes serve while links are cut or nodes stall. n1 leads the catalog, and "12" cuts the direction from n1 to
+ * n2.
+ */
 class CutLinkTest extends ReplicationScenario {
     private ClusteredNode node(int number) {
         return cluster.nodes().get(number - 1);
@@ -91,7 +94,7 @@ class CutLinkTest extends ReplicationScenario {
         "5, 25 35",
         "4, 24"
     })
-    void theSameHoldsForOtherCuts(int nodes, String ways) throws IOException {
+    void oneEndLeavesServiceForOtherCutsToo(int nodes, String ways) throws IOException {
         oneEndOfACutLinkLeavesServiceAndTheOthersServeEveryQuorumQueue(nodes, ways);
     }
 

@@ -110,7 +110,7 @@ class DelayedMessagesTest {
     void aLeaderThatLosesItsFollowersForAWhileDoesNotReleaseMessagesAgain() {
         bind(other, "q", QUORUM);
         CompletableFuture<Void> transfer = other.cluster().transferLeadership(leader.id());
-        await("the catalog's new leader", transfer::isDone); // A stalled one would cause a failover.
+        await("the catalog's new leader", transfer::isDone); // A stalled catalog leader would cause a failover.
         publish(third, 40, 1_000);
 
         stallAllBut(leader, 4_000);
@@ -250,7 +250,7 @@ class DelayedMessagesTest {
             consumer.listen();
             return bodies.size() >= due.size();
         });
-        cluster.run(5_000); // For duplicates.
+        cluster.run(5_000); // This gives duplicates time to arrive.
         consumer.listen();
         return bodies;
     }

@@ -9,8 +9,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * A leader is cut off with commands that nobody else has, and comes back while everybody reads. Its commands must go, for
- * others have taken their places. An engine that commits by an empty append request applies them for good.
+ * A leader is cut off with commands that no other node has, and returns while all nodes serve reads. Its commands must
+ * be discarded, because others have taken their indexes. An engine that commits on an empty append request would apply
+ * them.
  */
 class DivergeTest {
     private static final int SEEDS = Integer.getInteger("raft.seeds", 60);
@@ -28,7 +29,7 @@ class DivergeTest {
     }
 
     @Test
-    void anEngineThatCommitsWithoutCheckingThePreviousEntryIsFound() {
+    void theTestDetectsAnEngineThatCommitsWithoutCheckingThePreviousEntry() {
         assertThatThrownBy(() -> {
                     for (long seed = 1; seed <= 20; seed++) {
                         diverge(seed, EnumSet.of(Flaw.UNCHECKED_COMMITS));

@@ -27,13 +27,13 @@ class EngineFaultsTest {
         SimulatedNode late = others.get(0);
         cluster.run(1000);
 
-        // One follower has what the leader appends, and its answers are on their way for long.
+        // One follower has the leader's new entries, and its answers are delayed for long.
         others.subList(1, 4).forEach(node -> cluster.network().cutBoth(first.name(), node.name()));
         cluster.network().cut(late.name(), first.name());
         append(first, 1, 20);
         cluster.run(1500);
 
-        // The other three go on without these two, who then lose what they had.
+        // The other three continue without these two, which then lose their entries.
         others.subList(1, 4).forEach(node -> cluster.network().cutBoth(late.name(), node.name()));
         cluster.network().cut(first.name(), late.name());
         SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
@@ -41,7 +41,7 @@ class EngineFaultsTest {
         others.subList(1, 4).forEach(node -> cluster.network().mendBoth(late.name(), node.name()));
         cluster.run(5000);
 
-        // The first leads again, one follower has what it appends, and the answers of long ago arrive.
+        // The first node leads again, one follower has its new entries, and the old answers arrive.
         second.transferLeadership(first.name());
         cluster.await(node -> node == first && node.isLeader());
         cluster.run(1000);
@@ -75,7 +75,7 @@ class EngineFaultsTest {
         cluster.network().isolate(first.name());
         first.change(others.get(0).name(), MembershipChangeMode.REMOVE_MEMBER);
 
-        // The others elect one of them, who with one more is half of four.
+        // The others elect a leader. With one more node, it has half of the four voters.
         SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
         SimulatedNode voter = others.stream()
                 .filter(node -> node != second && node != others.get(0))
@@ -85,13 +85,13 @@ class EngineFaultsTest {
         append(second, 2, 5);
         cluster.run(1000);
 
-        // The first needs two of three, as it sees it, and has the other half.
+        // The first leader believes that it needs two of three, and has the other half.
         cluster.network().mendBoth(first.name(), voter.name());
         cluster.await(node -> node == first && node.isLeader());
     }
 
     @Test
-    void oneThatIsNoVoterVotesForItselfUnlessItDoesNotAsk() {
+    void aNonVoterCountsItsOwnVoteUnlessItsRequestsAreDropped() {
         assertThatThrownBy(() -> candidateThatIsNoVoter(EnumSet.of(Flaw.LEADER_LEAVES, Flaw.STRANGE_CANDIDATES)))
                 .hasMessageContaining("another operation at Position[index=3, term=2]");
         candidateThatIsNoVoter(EnumSet.of(Flaw.LEADER_LEAVES));
@@ -107,14 +107,15 @@ class EngineFaultsTest {
         SimulatedNode voterToo = others.get(2);
         cluster.run(1500);
 
-        // A leader removes itself, and one of the other three knows.
+        // A leader removes itself, and only one of the other three learns of it.
         cluster.network().cutBoth(leaving.name(), voter.name());
         cluster.network().cutBoth(leaving.name(), voterToo.name());
         cluster.network().cut(informed.name(), leaving.name());
         leaving.change(leaving.name(), MembershipChangeMode.REMOVE_MEMBER);
         cluster.run(100);
 
-        // Both hold that two of three will do. The other finds a second, and so does the one that is none of the three.
+        // Both believe that two of three votes suffice. Each finds a second vote, although one of them is not among the
+        // three.
         cluster.network().isolate(leaving.name());
         cluster.network().isolate(voterToo.name());
         cluster.run(10_000);
@@ -125,7 +126,9 @@ class EngineFaultsTest {
 
     @Test
     void followerDoesNotAcknowledgeWhatItCouldNotFlush() {
-        for (long seed = 1; seed <= 20; seed++) { // A power loss takes what is not flushed with it, or leaves it.
+        for (long seed = 1;
+                seed <= 20;
+                seed++) { // A power loss may or may not lose unflushed data, so the test tries several seeds.
             failedFlush(seed);
         }
     }
@@ -155,7 +158,7 @@ class EngineFaultsTest {
     }
 
     @Test
-    void readThatFollowsAnotherSeesWhatCameBetweenThem() {
+    void aSecondReadSeesTheCommandsCommittedSinceTheFirst() {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), WAITING, Flaw.none());
         History history = new History(cluster.invariants());
         SimulatedNode first = cluster.awaitLeader();
@@ -164,7 +167,7 @@ class EngineFaultsTest {
         append(first, 1, 1);
         cluster.run(1500);
 
-        // Whatever is sent to the leader is on its way for long, and so are the answers that its read waits for.
+        // All messages to the leader are delayed for long, including the answers that its read waits for.
         others.forEach(node -> cluster.network().cut(node.name(), first.name()));
         first.read(history.reader());
         cluster.run(100);

@@ -11,12 +11,12 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The shortest stories known in which the engine by itself comes to a stop for good though a majority is there. */
+/** The shortest known scenarios in which the unguarded engine stops making progress although a majority is up. */
 class EngineStallsTest {
     private static final SimulatedNetwork.Kind LOSING = new SimulatedNetwork.Kind(true, false);
 
     @Test
-    void whatFollowsASnapshotUncommittedIsReplaced() {
+    void uncommittedEntriesAfterASnapshotAreReplaced() {
         SimulatedCluster cluster = new SimulatedCluster(3, 10, new SplittableRandom(1), LOSING, Flaw.none());
         SimulatedNode first = cluster.awaitLeader();
         List<SimulatedNode> others = others(cluster, first);
@@ -80,14 +80,14 @@ class EngineStallsTest {
         SimulatedNode first = cluster.awaitLeader();
         cluster.run(1500);
 
-        // A candidate is cut off before anybody hears of it, and stands again and again.
+        // A candidate is cut off before any node hears of it, and starts one election after another.
         cluster.network().isolate(first.name());
         SimulatedNode candidate = cluster.await(node -> node.engine().getTerm().getTerm() > 1);
         cluster.network().isolate(candidate.name());
         cluster.run(4000);
         candidate.kill();
 
-        // The other two have gone on; of these one is left.
+        // The other two nodes have continued, and one of them is left.
         SimulatedNode third = others(cluster, first).stream()
                 .filter(node -> node != candidate)
                 .findFirst()
@@ -103,7 +103,7 @@ class EngineStallsTest {
     }
 
     @Test
-    void aNodeThatOnceStoodInVainStandsAgain() {
+    void aNodeThatLostAnElectionCanBeACandidateAgain() {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, Flaw.none());
         SimulatedNode leader = cluster.awaitLeader();
         cluster.run(1500);
@@ -119,7 +119,7 @@ class EngineStallsTest {
     }
 
     @Test
-    void aTransferToWhoIsRemovedEnds() {
+    void aLeadershipTransferToARemovedNodeEnds() {
         assertThat(transferToWhoIsRemoved(EnumSet.of(Flaw.CHANGES_DURING_TRANSFER)))
                 .isFalse();
         assertThat(transferToWhoIsRemoved(Flaw.none())).isTrue();
@@ -140,7 +140,7 @@ class EngineStallsTest {
     }
 
     @Test
-    void aVoterStartsWhoseSnapshotSaidSoFirst() {
+    void aNodeRestartsAfterASnapshotHasMadeItAVoter() {
         for (int changes = 0; changes < 40; changes++) {
             assertThat(startsAfterPromotion(changes, Flaw.none())).isTrue();
         }
@@ -159,7 +159,7 @@ class EngineStallsTest {
         first.change(joining.name(), MembershipChangeMode.ADD_LEARNER);
         cluster.run(5000);
 
-        // It is made a voter while it is away, and all it hears of that is a snapshot.
+        // The node becomes a voter while it is down, and learns of that only from a snapshot.
         joining.kill();
         SimulatedNode voter = cluster.addNode();
         voter.start();
@@ -185,7 +185,7 @@ class EngineStallsTest {
         return cluster.nodes().stream().filter(other -> other != node).toList();
     }
 
-    /** Whether within a minute a leader takes a command, and answers. */
+    /** Whether a leader accepts and answers a command within a minute. */
     private static boolean takesCommands(SimulatedCluster cluster) {
         boolean[] answered = {false};
         for (int i = 0; i < 60 && !answered[0]; i++) {

@@ -48,7 +48,7 @@ class EngineTest {
         }
     }
 
-    /** All that happens here happens at once. */
+    /** Every task in these tests runs at once, so no timer is needed. */
     private static final class NoTimer implements LoopThread {
         @Override
         public void execute(Runnable task) {
@@ -131,9 +131,11 @@ class EngineTest {
         return engine;
     }
 
-    /** It would confirm with the next heartbeat what it has in memory, and a loss of power would take from it. */
+    /**
+     * The next heartbeat response would acknowledge entries that are only in memory, and that a power loss would erase.
+     */
     @Test
-    void nothingIsSaidAfterAFailedFlush() {
+    void theEngineSendsNothingAfterAFailedFlush() {
         Engine engine = follower();
         store.fails = true;
         engine.receive(append(0, List.of(ENTRY)));
@@ -142,9 +144,12 @@ class EngineTest {
         assertThat(engine.isRunning()).isFalse();
     }
 
-    /** What it has applied a majority had agreed on: whoever leads without it comes from a cluster that was set back. */
+    /**
+     * A majority had committed the applied entries, so a leader without them comes from a cluster that was restored
+     * from a backup.
+     */
     @Test
-    void whatWasAppliedIsNotGivenUpForAnotherLog() {
+    void appliedEntriesAreNotReplacedByAnotherLog() {
         Engine engine = follower();
         engine.receive(append(0, List.of(ENTRY)));
         applied = 1;
@@ -178,7 +183,7 @@ class EngineTest {
     }
 
     @Test
-    void largeEntriesAreReasonForASnapshot() {
+    void largeEntriesCauseASnapshot() {
         Engine engine = follower();
         engine.receive(append(1, 0, List.of(ENTRY), 1));
         engine.limitLog(614_400);
@@ -188,7 +193,7 @@ class EngineTest {
     }
 
     @Test
-    void aFollowerWhoseDiskIsFullGoesOnAndTakesNothing() {
+    void aFollowerWithAFullDiskKeepsRunningAndAcceptsNoEntries() {
         Engine engine = follower();
         hasRoom = false;
         engine.receive(append(0, List.of(ENTRY)));

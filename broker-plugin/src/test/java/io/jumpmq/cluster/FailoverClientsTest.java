@@ -142,7 +142,7 @@ class FailoverClientsTest extends ReplicationScenario {
         QueueHistory dead = cluster.declare(otherFollower, "dead", Map.of("x-queue-type", "quorum"));
         publish(leader, 1);
         QueueClient consumer = hold(leader, 1);
-        otherFollower.broker().stallDisk(1_700); // Beyond the wait for resumptions.
+        otherFollower.broker().stallDisk(1_700); // This is longer than the wait for resumptions.
         consumer.reject(consumer.held().get(0));
         handOver(follower);
         cluster.run(3_000);

@@ -8,7 +8,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Does to a cluster, every now and then, what networks, disks, clocks and operators do. Each seed has its own mixture. */
+/**
+ * Injects the faults of networks, disks, clocks and operators into a cluster at random times. Each seed has its own
+ * mixture.
+ */
 final class Faults {
     private enum Kind {
         SPLIT,
@@ -55,7 +58,7 @@ final class Faults {
         }
     }
 
-    /** The next one comes after a while. */
+    /** Schedules the next fault. */
     void begin() {
         cluster.time().after(random.nextInt(calmMillis), () -> {
             if (!over) {
@@ -65,7 +68,7 @@ final class Faults {
         });
     }
 
-    /** Ends them all: links, disks and nodes are as good as new. */
+    /** Ends all faults of links, disks and nodes. */
     void end() {
         over = true;
         cluster.network().weather(SimulatedNetwork.Weather.FAIR);
@@ -179,7 +182,7 @@ final class Faults {
         }
     }
 
-    /** Many commands at once, and nobody waits for an answer. */
+    /** Sends many commands at once without waiting for answers. */
     private void flood() {
         SimulatedNode node = cluster.someNode(random);
         if (node != null) {

@@ -3,19 +3,22 @@ package io.jumpmq.cluster;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What may be wrong around the engine: mistakes of our own making, and precautions left out that the engine needs. */
+/**
+ * The flaws that a test can inject around the engine: our own possible mistakes, and omitted precautions that the
+ * engine needs.
+ */
 enum Flaw {
-    /** A disk that calls a vote durable before it is. */
+    /** The disk reports a vote as durable before it is. */
     UNFLUSHED_VOTE,
-    /** A disk that calls entries durable before they are. */
+    /** The disk reports entries as durable before they are. */
     UNFLUSHED_ENTRIES,
     /** An empty append request commits whatever the receiver has. */
     UNCHECKED_COMMITS,
     /** A state machine that applies the second of two commands first. */
     OUT_OF_ORDER,
-    /** A state machine that does not know a request again. */
+    /** The state machine does not recognize a repeated request. */
     FORGOTTEN_REQUESTS,
-    /** Reads of whatever the node that is asked has applied. */
+    /** A node answers reads from its own applied state, which may be stale. */
     STALE_READS,
     /** A leader may remove itself. */
     LEADER_LEAVES,
@@ -23,18 +26,18 @@ enum Flaw {
     STALE_CHUNK_REQUESTS,
     /** A snapshot may move the start of the log backwards. */
     LOG_HEAD_MOVES_BACK,
-    /** A node does not take over the later term that a refused candidacy tells it of. */
+    /** A node does not adopt the higher term from a refused pre-vote. */
     FORGOTTEN_TERMS,
-    /** A node asks for votes though it is no voter. */
+    /** A node asks for votes although it is not a voter. */
     STRANGE_CANDIDATES,
     /** Members may change while leadership is handed over. */
     CHANGES_DURING_TRANSFER,
     /** Half of an even number of voters commits. */
     HALF_COMMITS,
-    /** Whether a node votes is restored from where the engine put it, whatever the snapshot says. */
+    /** A restart reads whether the node votes from the engine's own record, even if the snapshot says otherwise. */
     VOTER_BESIDE_SNAPSHOT;
 
-    /** All as it should be. */
+    /** No flaws. */
     static Set<Flaw> none() {
         return EnumSet.noneOf(Flaw.class);
     }

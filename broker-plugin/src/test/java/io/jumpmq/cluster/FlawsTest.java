@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The simulation can fail: each flaw is found within a few seeds from the one given. */
+/** Shows that the simulation can fail: it detects each flaw within a few seeds from the given one. */
 class FlawsTest {
     private static final int SEEDS = 20;
 
@@ -19,7 +19,7 @@ class FlawsTest {
         "STALE_READS, 1",
         "LOG_HEAD_MOVES_BACK, 1",
     })
-    void isFound(Flaw flaw, long firstSeed) {
+    void theSimulationDetectsTheFlaw(Flaw flaw, long firstSeed) {
         assertThatThrownBy(() -> {
                     for (long seed = firstSeed; seed < firstSeed + SEEDS; seed++) {
                         new RaftSimulation(seed, EnumSet.of(flaw)).run();

@@ -66,7 +66,7 @@ class ForwardingHandOverTest {
 
     @ParameterizedTest
     @ValueSource(strings = {HOLDING, "plain"})
-    void destinationsAreSlow(String source) {
+    void aHandOverRepeatsNothingWhileDestinationsAreSlow(String source) {
         run(new Command.RemoveReplica("/", source, third.id()));
         third.broker().stallDisk(4_500);
         publish(source);
@@ -77,7 +77,7 @@ class ForwardingHandOverTest {
 
     @ParameterizedTest
     @CsvSource({HOLDING + ", false", HOLDING + ", true", "plain, false", "plain, true", "elastic, true"})
-    void someDestinationsAreFull(String source, boolean pagesOut) {
+    void aHandOverRepeatsNothingWhileSomeDestinationsAreFull(String source, boolean pagesOut) {
         setFull("^[bc]$");
         publish(source);
         if (pagesOut) {

@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What clients were told, held against real time: an operation takes effect after all that had been answered when it began.
- * An append is at a position, a read is between two, so one number tells how far anybody has seen.
+ * Checks the clients' answers for linearizability: an operation takes effect after all that had been answered when it
+ * began. An append is at a position and a read is between two, so one number describes how far any client has seen.
  */
 final class History {
     private final RaftInvariants invariants;
@@ -18,7 +18,7 @@ final class History {
         this.invariants = invariants;
     }
 
-    /** How much somebody has seen. What begins now has to come after it. */
+    /** The highest position that any client has seen. An operation that begins now must come after it. */
     int seen() {
         return seen;
     }
@@ -53,7 +53,7 @@ final class History {
         seen = Math.max(seen, content.size());
     }
 
-    /** For a read that begins now. */
+    /** Returns the checker for a read that begins now. */
     Answer<CommandLog.Content> reader() {
         int before = seen;
         return new Answer<>() {
@@ -67,7 +67,7 @@ final class History {
         };
     }
 
-    /** For an append that begins now. */
+    /** Returns the checker for an append that begins now. */
     Answer<Integer> appender(Command command) {
         int before = seen;
         return new Answer<>() {
@@ -81,7 +81,7 @@ final class History {
         };
     }
 
-    /** Everything answered is there, where it was said to be. */
+    /** Checks that every answered append is in the log, at the position that the client was told. */
     void checkAgainst(CommandLog agreed) {
         appends.forEach((command, position) -> {
             if (!agreed.isAt(position, command)) {

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What all nodes decide, as they record it: each request comes to the same everywhere, in the same order. A ring's note tells whose
- * change it is, so that clients can be held against the order.
+ * Records the decisions of all nodes, and checks that each request has the same result everywhere, in the same order. A
+ * ring's history entry names the client that made the change, so that the clients' answers can be compared with that
+ * order.
  */
 final class LogHistory {
     private record RequestId(Object origin, long number) {}
@@ -23,7 +24,7 @@ final class LogHistory {
     private final Map<RequestId, Decided> requests = new HashMap<>();
     private final Map<String, Integer> positions = new HashMap<>();
 
-    /** In the order in which they were decided: the marks of those whose change a ring has noted. */
+    /** The place of a client's ring change in the order of decisions. */
     int position(String mark) {
         return positions.getOrDefault(mark, -1);
     }
@@ -49,7 +50,7 @@ final class LogHistory {
                 if (recorded && decided.size() == 1 && !isDifference(decision)) {
                     last = note(node, decided.get(0), decision, last);
                 } else if (!decided.isEmpty()) {
-                    last = -1; // What others have decided before came together.
+                    last = -1; // A snapshot has brought the decisions of other nodes all at once.
                 }
                 return recorded;
             }
@@ -76,8 +77,8 @@ final class LogHistory {
         };
     }
 
-    /** What makes a catalog another one comes without notes beside it. */
-    @SuppressWarnings("ReferenceEquality") // Equal notes may just be none.
+    /** The changes that install a snapshot have no separate list with history entries. */
+    @SuppressWarnings("ReferenceEquality") // Equal lists could also mean that a decision has no history entries.
     private static boolean isDifference(CatalogLog.Decision decision) {
         return decision.changes() == decision.noted();
     }

@@ -161,7 +161,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void whatIsReadIsWhatWasWritten() {
+    void everyMessageSurvivesARoundTrip() {
         for (RaftMessage message : messages()) {
             RaftMessage read = MessageCodec.decode(Unpooled.wrappedBuffer(encoded(message)), ONE);
             assertThat(read)
@@ -173,7 +173,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void whatNobodyWroteIsRefused() {
+    void malformedInputIsRefused() {
         SplittableRandom random = new SplittableRandom(1);
         for (RaftMessage message : messages()) {
             byte[] bytes = encoded(message);

@@ -2,7 +2,7 @@ package io.jumpmq.cluster;
 
 import io.microraft.RaftEndpoint;
 
-/** Who a node is, for the engine. */
+/** A node's identity in the engine. */
 record NodeName(String name) implements RaftEndpoint {
     @Override
     public Object getId() {

@@ -11,7 +11,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Numbers in place of objects, which are the same ones when they are read again; of all sizes, so that some are torn by a power loss. */
+/**
+ * Stores numbers in place of objects, so that reading returns the same instances. The records vary in size, so that a
+ * power loss tears some.
+ */
 final class ObjectNumbers implements RaftStoreSerializer {
     private static final int LARGEST = 1500;
 
@@ -27,7 +30,7 @@ final class ObjectNumbers implements RaftStoreSerializer {
             }
 
             @Override
-            @SuppressWarnings("unchecked") // What was written under this number.
+            @SuppressWarnings("unchecked") // The object was written under this number with this type.
             public T deserialize(byte[] element) {
                 return (T) known.get(ByteBuffer.wrap(element).getInt());
             }

@@ -22,7 +22,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
 
     private final List<RingClient> clients = new ArrayList<>();
 
-    /** Leads the catalog, so a node that does not hear it lags. */
+    /** This node leads the catalog, so a node that does not hear it lags. */
     private ClusteredNode stable;
 
     private ClusteredNode third;
@@ -40,7 +40,8 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     private RingClient connect(ClusteredNode node) {
-        RingClient client = new RingClient(node.broker(), 6 * (clients.size() + 1)); // All on the first loop.
+        RingClient client = new RingClient(
+                node.broker(), 6 * (clients.size() + 1)); // These numbers put all clients on the first loop.
         clients.add(client);
         return client;
     }

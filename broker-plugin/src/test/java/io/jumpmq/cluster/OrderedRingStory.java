@@ -43,7 +43,7 @@ final class OrderedRingStory extends Story {
     /** The place of each message in the order of first processing. A message is its key, a space and a number. */
     private final Map<String, Integer> processed = new HashMap<>();
 
-    /** Its consumers process nothing. */
+    /** The queue whose consumers process nothing. */
     private String slowQueue = "";
 
     private int connections;

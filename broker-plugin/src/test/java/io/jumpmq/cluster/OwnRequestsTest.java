@@ -32,9 +32,9 @@ class OwnRequestsTest {
     }
 
     @Test
-    void whatIsLargeIsGivenMoreTime() {
+    void aLargeRequestGetsMoreTime() {
         ask(1, false);
-        ask(5_000, false); // Of more than half a million bytes, which are ten seconds.
+        ask(5_000, false); // The request has more than half a million bytes, which add ten seconds.
         requests.hand(1, 0, handed -> {});
         assertThat(handedAgain(2_100)).isEqualTo(1);
         requests.giveUp(100, UNKNOWN);
@@ -46,7 +46,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    void nobodyKnowsWhatBecameOfAnyStepOfASequenceThatIsGivenUp() {
+    void allStepsOfATimedOutSequenceHaveAnUnknownOutcome() {
         ask(3, true);
         requests.answer(1, new Outcome.Committed(List.of()));
         requests.giveUp(1_000, UNKNOWN);

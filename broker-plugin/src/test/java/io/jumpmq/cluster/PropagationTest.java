@@ -40,12 +40,12 @@ class PropagationTest {
                 node.broker().broker().operator());
     }
 
-    /** As the HTTP API does. */
+    /** Declares a queue as the HTTP API does. */
     private static CompletableFuture<?> administer(ClusteredNode node, String queue, FieldTable arguments) {
         return node.broker().broker().commands().administer(List.of(declaration(node, queue, arguments)));
     }
 
-    /** As an AMQP 1.0 session does. */
+    /** Declares a queue as an AMQP 1.0 session does. */
     private static CompletableFuture<Outcome> submit(ClusteredNode node, String queue) {
         CompletableFuture<Outcome> answer = new CompletableFuture<>();
         Broker broker = node.broker().broker();
@@ -58,7 +58,7 @@ class PropagationTest {
         return answer;
     }
 
-    /** As an AMQP 0-9-1 connection does; the queues are named PREFIX0, PREFIX1 and so on. */
+    /** Declares queues as an AMQP 0-9-1 connection does. They are named PREFIX0, PREFIX1 and so on. */
     private static CompletableFuture<List<Outcome>> pipeline(ClusteredNode node, String prefix, int count) {
         CompletableFuture<List<Outcome>> answer = new CompletableFuture<>();
         Broker broker = node.broker().broker();

@@ -16,7 +16,7 @@ final class QueueClient implements SimulatedClient.Listener {
     /** A body is the message's name, this character, and padding. */
     static final char END_OF_NAME = '|';
 
-    /** In the reason with which a node behind a cut link disconnects its clients. */
+    /** A part of the reason with which a node behind a cut link disconnects its clients. */
     private static final String CUT_LINK = "a queue is unreachable, and this node's link";
 
     private static final int CHANNEL = 1;

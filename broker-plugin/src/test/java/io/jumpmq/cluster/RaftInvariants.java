@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Watches every node as it acts, and keeps the first thing that Raft promises never to happen. */
+/** Watches every node, and records the first violation of Raft's safety properties. */
 final class RaftInvariants {
     private record Position(long index, int term) {}
 
@@ -25,7 +25,7 @@ final class RaftInvariants {
     private @Nullable String violation;
     private boolean isSuspended;
 
-    /** For a test in which a majority forgets entries. */
+    /** Suspends the checks, for a test in which a majority forgets entries. */
     void suspend() {
         isSuspended = true;
     }
@@ -92,7 +92,7 @@ final class RaftInvariants {
         }
     }
 
-    /** Where operations go through bytes, those of two nodes are no longer one object. */
+    /** Operations that were serialized are equal on two nodes, but no longer identical. */
     private static boolean areSame(Object one, Object other) {
         if (one instanceof UpdateRaftGroupMembersOp change && other instanceof UpdateRaftGroupMembersOp same) {
             return change.getEndpoint().equals(same.getEndpoint()) && change.getMode() == same.getMode();

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** One seed's story: clients at work on a cluster while faults go on, then peace, in which all has to come together. */
+/** One seed's story: clients use a cluster during faults, and then the faults end and the cluster must converge. */
 final class RaftSimulation {
     private static final int CLIENTS = 3;
     private static final long TROUBLED_MILLIS = 40_000;
@@ -55,7 +55,7 @@ final class RaftSimulation {
         cluster.invariants().check();
     }
 
-    /** An operator stops what has been removed. */
+    /** An operator stops the nodes that were removed. */
     private void stopFormerMembers() {
         SimulatedNode leader = cluster.leader();
         if (leader != null) {
@@ -67,7 +67,7 @@ final class RaftSimulation {
         }
     }
 
-    /** How it stands with each node. */
+    /** Describes the state of each node. */
     String describe() {
         return cluster.describe();
     }

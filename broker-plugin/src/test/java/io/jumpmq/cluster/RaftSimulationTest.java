@@ -6,20 +6,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many a {@link RaftSimulation}. {@code -Draft.seeds=} and {@code -Draft.seed=} tell other ones, {@code -Draft.log=INFO} shows
- * what the engine says, {@code -Draft.assertions=true} leaves it its assertions.
+ * Runs {@link RaftSimulation} with many seeds. {@code -Draft.seeds=} and {@code -Draft.seed=} choose others, {@code
+ * -Draft.log=INFO} shows the engine's log, and {@code -Draft.assertions=true} keeps its assertions on.
  */
 class RaftSimulationTest {
     private static final int SEEDS = Integer.getInteger("raft.seeds", 25);
     private static final long FIRST_SEED = Long.getLong("raft.seed", 1);
 
     @Test
-    void whatWasAnsweredStaysAndAllNodesAgree() {
+    void answeredCommandsSurviveAndAllNodesAgree() {
         run(FIRST_SEED, SEEDS);
     }
 
     @Test
-    void aSeedTellsTheSameStoryEachTime() {
+    void aSeedGivesTheSameRunEachTime() {
         assertThat(story(FIRST_SEED)).isEqualTo(story(FIRST_SEED));
     }
 
@@ -31,13 +31,13 @@ class RaftSimulationTest {
 
     @Test
     @Tag("sweep")
-    void whatWasAnsweredStaysWithMoreSeeds() {
+    void answeredCommandsSurviveWithMoreSeeds() {
         run(26, 225);
     }
 
     @Test
     @Tag("long")
-    void whatWasAnsweredStaysInTheLongRun() {
+    void answeredCommandsSurviveInTheLongRun() {
         run(100_000, 10_000);
     }
 

@@ -99,7 +99,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
         assertThat(drained).isCompletedWithValue(true);
     }
 
-    /** For less than it takes to be replaced. */
+    /** Pauses the leader for less time than it takes to replace it. */
     private void pauseLeader() {
         faults.pause(leader);
         cluster.run(800);

@@ -141,7 +141,7 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(queue.set().epoch()).isGreaterThan(epoch);
     }
 
-    // A removal counts late, an addition early.
+    // A removal from the in-sync set takes effect when it is applied, but an addition as soon as it is proposed.
 
     @Test
     void theLeaderWaitsForAFollowerUntilItsRemovalIsApplied() throws IOException {
@@ -405,7 +405,7 @@ class ReplicationRulesTest extends ReplicationScenario {
         cluster.await("all replicas in sync", () -> cluster.isSettled(queue));
     }
 
-    // No position is given twice.
+    // No position is assigned twice.
 
     @Test
     void aNewLeaderDoesNotReuseAPositionThatOnlyTheOldOneKnew() throws IOException {

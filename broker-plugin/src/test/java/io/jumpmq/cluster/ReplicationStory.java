@@ -199,7 +199,7 @@ final class ReplicationStory extends Story {
         }
     }
 
-    /** Each client acts once in so many calls. Disks take a moment now and then. */
+    /** Each client acts once in this many calls. Disks are briefly slow now and then. */
     private void work(int times) {
         publishers.removeIf(client -> !client.isOpen());
         consumers.removeIf(client -> !client.isOpen());

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What holds after each entry on each node: every bucket belongs to a binding, and rings are equal at equal indexes. */
+/**
+ * The invariants after each entry on each node: every bucket belongs to a binding, and rings are equal at equal
+ * indexes.
+ */
 final class RingInvariants {
     private record Version(long epoch, long digest) {}
 

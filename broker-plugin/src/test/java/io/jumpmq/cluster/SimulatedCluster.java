@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes, the network between them and their time, all on the caller's thread and one seed. */
+/** Simulated Raft nodes with their network and clock, all on the caller's thread and one seed. */
 final class SimulatedCluster {
     private final SimulatedTime time = new SimulatedTime();
     private final RaftInvariants invariants = new RaftInvariants();
@@ -56,7 +56,7 @@ final class SimulatedCluster {
         return nodes;
     }
 
-    /** One more machine, which is not started. */
+    /** Adds a node without starting it. */
     SimulatedNode addNode() {
         SimulatedNode node = new SimulatedNode(
                 new NodeName("n" + (nodes.size() + 1)),
@@ -71,7 +71,7 @@ final class SimulatedCluster {
         return node;
     }
 
-    /** A node that is up, most often one that thinks that it leads. */
+    /** A running node, and most often one that believes that it leads. */
     @Nullable SimulatedNode someNode(SplittableRandom choice) {
         List<SimulatedNode> candidates = nodes.stream()
                 .filter(choice.nextInt(4) > 0 ? SimulatedNode::isLeader : SimulatedNode::isUp)

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Links between nodes, each in one direction: they lose, delay, repeat and reorder messages, and can be cut. What is sent into
- * a cut link is lost, or waits until it is mended, as it does in the buffers of a connection that stays open.
+ * One-way links between nodes. They lose, delay, repeat and reorder messages, and can be cut. A message that is sent
+ * into a cut link is lost, or waits until the link is mended, as in the buffers of a connection that stays open.
  */
 final class SimulatedNetwork {
     /** One direction between two nodes. */
@@ -22,7 +22,10 @@ final class SimulatedNetwork {
     /** Messages of an {@code ordered} network do not overtake each other; a {@code waiting} one keeps those of a cut link. */
     record Kind(boolean ordered, boolean waiting) {}
 
-    /** How bad it is. Delays are up to {@code delayMillis}, those of stalled messages up to {@code stallMillis}. */
+    /**
+     * The rates of faults. Delays are up to {@code delayMillis}, and those of stalled messages up to {@code
+     * stallMillis}.
+     */
     record Weather(double loss, double repeats, int delayMillis, double stalls, int stallMillis) {
         static final Weather FAIR = new Weather(0, 0, 3, 0, 0);
     }

@@ -32,13 +32,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with the engine on it: its disk outlives its lives, its clock may jump. */
+/** A machine that runs the engine. Its disk survives restarts, and its clock may jump. */
 final class SimulatedNode {
-    /** Less than the engine takes, whose log has to have room for an entry of each new leader as well: nothing is committed once it is full. */
+    /**
+     * Less than the engine's limit, because its log also needs space for an entry of each new leader, and commits
+     * nothing once it is full.
+     */
     private static final int MAX_PENDING = 40;
 
     static {
-        // The engine asserts what does not always hold, and a node on which an assertion fails stays behind.
+        // MicroRaft has assertions that do not always hold, and a node on which one fails stops catching up.
         SimulatedNode.class
                 .getClassLoader()
                 .setPackageAssertionStatus("io.microraft", Boolean.getBoolean("raft.assertions"));
@@ -49,7 +52,7 @@ final class SimulatedNode {
             .setLeaderHeartbeatPeriodSecs(1)
             .setLeaderHeartbeatTimeoutSecs(3)
             .setAppendEntriesRequestBatchSize(5)
-            // A request for a chunk that is lost in a change of terms would never be made again.
+            // A chunk request that is lost in a change of terms would never be repeated.
             .setTransferSnapshotsFromFollowersEnabled(false)
             .setMaxPendingLogEntryCount(MAX_PENDING + 60)
             .setRaftNodeReportPublishPeriodSecs(600);
@@ -96,7 +99,7 @@ final class SimulatedNode {
         return store;
     }
 
-    /** Whether the engine runs: it ends by itself when it learns that it is no member any more. */
+    /** Whether the engine runs. It stops by itself when it learns that it is no longer a member. */
     boolean isUp() {
         return life != null && !RaftNodeStatus.isTerminal(life.node.getStatus());
     }
@@ -112,7 +115,7 @@ final class SimulatedNode {
         next.start();
     }
 
-    /** The power goes. */
+    /** Simulates a power loss. */
     void crash() {
         if (life != null) {
             life.over = true;
@@ -122,7 +125,7 @@ final class SimulatedNode {
         }
     }
 
-    /** The process ends; what it wrote is there for the next. */
+    /** Kills the process. What it has written survives. */
     void kill() {
         if (life != null) {
             life.over = true;
@@ -131,14 +134,20 @@ final class SimulatedNode {
         }
     }
 
-    /** The disk fails after so many changes, in the middle of what the engine does. The node stops at that, and loses what it had not flushed. */
+    /**
+     * Makes the disk fail after this many writes, in the middle of the engine's work. The node then stops, and loses
+     * what it had not flushed.
+     */
     void failAfter(int changes) {
         if (isUp()) {
             store.failAfter(changes, this::crash);
         }
     }
 
-    /** From now on, the node also takes a snapshot when it has applied more than so many entries since its last, as {@link Engine#limitLog} does by bytes. */
+    /**
+     * From now on, the node also takes a snapshot when it has applied more than this many entries since its last, as
+     * {@link Engine#limitLog} does by bytes.
+     */
     void limitLog(int entries) {
         maxLogSize = entries;
     }
@@ -176,20 +185,22 @@ final class SimulatedNode {
         }
     }
 
-    /** A read that any leader can answer which is one. */
+    /** Starts a linearizable read, which only a leader can answer. */
     void read(Answer<CommandLog.Content> answer) {
         running().read(answer);
     }
 
-    /** Asks this node, as the leader, to hand over, unless it does already. */
+    /** Asks this node, as the leader, to hand over, unless it is already doing so. */
     void transferLeadership(RaftEndpoint target) {
         if (running().transfer.isDone()) {
             running().transfer = running().node.transferLeadership(target);
         }
     }
 
-    /** Asks this node, as the leader, for a change of members, unless it is one that the engine takes and should not. */
-    @SuppressWarnings("FutureReturnValueIgnored") // What comes of it is seen at the members.
+    /**
+     * Asks this node, as the leader, for a membership change, unless the engine would accept it although it is unsafe.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller watches the members for the result.
     void change(RaftEndpoint member, MembershipChangeMode mode) {
         RaftNode node = running().node;
         boolean leaves = mode == MembershipChangeMode.REMOVE_MEMBER && member.equals(name);
@@ -199,7 +210,7 @@ final class SimulatedNode {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Who asked is told.
+    @SuppressWarnings("FutureReturnValueIgnored") // The answer reaches the caller.
     private static <T> void tell(CompletableFuture<Ordered<T>> future, Answer<T> answer) {
         future.whenComplete((result, failure) -> {
             if (failure == null) {
@@ -216,7 +227,10 @@ final class SimulatedNode {
         }
     }
 
-    /** From a start to the next stop. The engine's executor, transport and clock in one: all end together. */
+    /**
+     * One run from a start to the next stop. It is the engine's executor, transport and clock, so that all three end
+     * together.
+     */
     private final class Life implements RaftNodeExecutor, Transport {
         private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
         private final EngineGuard guard;
@@ -251,7 +265,7 @@ final class SimulatedNode {
             node.start();
         }
 
-        @SuppressWarnings("FutureReturnValueIgnored") // If there is none, the next entry asks again.
+        @SuppressWarnings("FutureReturnValueIgnored") // If no snapshot is taken, the next entry asks again.
         private void limitLog() {
             if (commands.entriesSinceSnapshot() > maxLogSize) {
                 node.takeSnapshot();
@@ -269,7 +283,7 @@ final class SimulatedNode {
             }
         }
 
-        /** What half of the voters confirm may be too old. */
+        /** A read that only half of the voters have confirmed may be stale. */
         void read(Answer<CommandLog.Content> answer) {
             int voters = node.getEffectiveMembers().getVotingMembers().size();
             if (flaws.contains(Flaw.STALE_READS)) {
@@ -329,7 +343,7 @@ final class SimulatedNode {
             }
         }
 
-        /** Not every task of the engine's catches what it throws. */
+        /** Some of the engine's tasks do not catch their exceptions. */
         private void runEngine(Runnable task) {
             try {
                 task.run();

@@ -23,7 +23,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A node's own store on a simulated disk, watched: what it was told is compared with what Raft promises. */
+/** A node's real Raft store on a simulated disk. It checks each call against Raft's invariants. */
 final class SimulatedRaftStore implements RaftStore {
     private final RaftInvariants invariants;
     private final NodeName node;
@@ -32,7 +32,7 @@ final class SimulatedRaftStore implements RaftStore {
     private final ObjectNumbers serializer = new ObjectNumbers();
     private RaftStore store = new NopRaftStore();
 
-    /** What the store was told. */
+    /** The entries that the engine has written. */
     private final TreeMap<Long, LogEntry> entries = new TreeMap<>();
 
     private final Map<Long, Set<Integer>> parts = new HashMap<>();
@@ -42,16 +42,16 @@ final class SimulatedRaftStore implements RaftStore {
     private int term;
     private int flushedTerm;
 
-    /** One that the disk has not got yet, though it says so. */
+    /** A vote that was reported as flushed, but is not on the disk yet. */
     private @Nullable RaftTermPersistentState unflushedVote;
 
-    /** As the engine wrote it last. */
+    /** The endpoint state that the engine has written last. */
     private @Nullable RaftEndpointPersistentState endpoint;
 
     private Runnable onFailure = () -> {};
     private Runnable onAppend = () -> {};
 
-    /** Calls that succeed before a single one fails, which only the engine sees. */
+    /** The number of calls that succeed before a single one fails. Only the engine sees that failure. */
     private int callsUntilFailure = Integer.MAX_VALUE;
 
     SimulatedRaftStore(RaftInvariants invariants, NodeName node, Set<Flaw> flaws) {
@@ -60,35 +60,35 @@ final class SimulatedRaftStore implements RaftStore {
         this.flaws = flaws;
     }
 
-    /** A change of the disk fails after so many, and so do all that follow. */
+    /** After this many writes, all further writes to the disk fail. */
     void failAfter(int changes, Runnable consequence) {
         onFailure = consequence;
         disk.failAfter(changes);
     }
 
-    /** A single call fails after so many; the disk stays intact, and it is up to the engine to stop. */
+    /** After this many calls, a single one fails. The disk stays intact, and the engine itself must stop. */
     void failOnceAfter(int calls) {
         callsUntilFailure = calls;
     }
 
-    /** What was to fail does not. */
+    /** Cancels the planned failures. */
     void heal() {
         failAfter(Integer.MAX_VALUE, () -> {});
         failOnceAfter(Integer.MAX_VALUE);
     }
 
-    /** The power goes: of what was not flushed anything may be there. */
+    /** Simulates a power loss, after which any part of the unflushed data may exist. */
     void loseUnflushed(SplittableRandom random) {
         disk.crash(random);
     }
 
-    /** The process has ended: what it wrote is there. */
+    /** The process has ended, and all that it wrote survives. */
     void close() {
         disk.kill();
         failOnceAfter(Integer.MAX_VALUE);
     }
 
-    /** What a start finds, unless there never was one that got as far as writing who it is. */
+    /** The state that a start recovers; empty if no earlier start has written the node's identity. */
     Optional<RestoredRaftState> open() {
         try {
             return open(disk.open(serializer, () -> onFailure.run()));
@@ -110,7 +110,7 @@ final class SimulatedRaftStore implements RaftStore {
         flushedTerm = 0;
     }
 
-    /** Watches one that is open, of a node with a disk of its own. */
+    /** Watches a store that a node has opened on its own disk. */
     Optional<RestoredRaftState> open(DiskRaftStore.Opened opened) {
         long flushed = flushedIndex;
         store = opened.store();
@@ -148,7 +148,9 @@ final class SimulatedRaftStore implements RaftStore {
         state.getLogEntries().forEach(entry -> entries.put(entry.getIndex(), entry));
     }
 
-    /** Has the invariants hear whenever a broker is elected or applies an entry. A leader's first act is to append. */
+    /**
+     * Reports to the invariants whenever a broker is elected or applies an entry. A leader's first act is to append.
+     */
     void watch(ClusterCatalogLog log) {
         onAppend = () -> {
             Engine engine = log.engine();
@@ -169,7 +171,7 @@ final class SimulatedRaftStore implements RaftStore {
         return term;
     }
 
-    /** The term of the entry there, or -1 if there is none. */
+    /** The term of the entry at an index, or -1 if there is none. */
     int termOf(long index) {
         LogEntry entry = entries.get(index);
         return entry == null ? -1 : entry.getTerm();
@@ -248,7 +250,7 @@ final class SimulatedRaftStore implements RaftStore {
 
     @Override
     public void truncateLogEntriesFrom(long index) throws IOException {
-        long first = Math.max(index, snapshotIndex + 1); // The snapshot keeps what the entries before it did.
+        long first = Math.max(index, snapshotIndex + 1); // The snapshot keeps the effects of the entries before it.
         requireUncommitted(first);
         call();
         store.truncateLogEntriesFrom(index);

@@ -20,7 +20,7 @@ final class SimulatedTime {
         events.add(new Event(nowMillis + millis, scheduled++, task));
     }
 
-    /** Runs the next task unless it is due later; whether there was one. */
+    /** Runs the next task unless it is due later, and returns whether it ran one. */
     boolean step(long untilMillis) {
         Event next = events.peek();
         if (next == null || next.dueMillis() > untilMillis) {

@@ -85,7 +85,7 @@ class TemporaryQueuesTest {
         cluster.run(1_000);
     }
 
-    /** As if a member were too old for it. */
+    /** Disables eviction, as a member of an older release would. */
     private void disableEviction() {
         Change older = new Change.CatalogVersionRaised(ClusterRecord.QUEUE_EVICTION - 1);
         cluster.nodes().stream()

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Messages are fetched one by one, acknowledged, refused and given back. */
+/** Messages are fetched one by one, and then acknowledged, rejected or requeued. */
 class AcknowledgementTest {
     private static final String UNKNOWN_TAG = "channel 406 PRECONDITION_FAILED - unknown delivery tag ";
 
@@ -45,7 +45,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void aGetTellsHowManyAreLeft() throws Exception {
+    void aGetReportsTheRemainingMessages() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a", "b", "c");
         broker.awaitReady(queue, 3);
@@ -67,7 +67,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whatIsNotAcknowledgedComesBackToItsPlace() throws Exception {
+    void anUnacknowledgedMessageReturnsToItsPlace() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2");
         broker.publish(queue, "3");
@@ -133,7 +133,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void refusedMessagesAreGone() throws Exception {
+    void rejectedMessagesAreDropped() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2", "3");
         channel.basicReject(1, false);
@@ -143,7 +143,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whatComesBackSaysSo() throws Exception {
+    void aRequeuedMessageIsMarkedAsRedelivered() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1");
         channel.basicReject(1, true);
@@ -153,7 +153,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void anUnknownTagEndsTheChannel() throws Exception {
+    void anUnknownTagClosesTheChannel() throws Exception {
         assertThat(broker.reply(c -> c.basicAck(7, false))).isEqualTo(UNKNOWN_TAG + "7");
         assertThat(broker.reply(c -> c.basicNack(7, false, true))).isEqualTo(UNKNOWN_TAG + "7");
         assertThat(broker.reply(c -> c.basicReject(7, true))).isEqualTo(UNKNOWN_TAG + "7");
@@ -169,7 +169,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void aTagIsKnownOnlyOnce() throws Exception {
+    void aTagCanBeSettledOnlyOnce() throws Exception {
         Channel channel = holding(broker.queue(), "1");
         channel.basicAck(1, false);
         assertThat(BrokerUnderTest.reply(channel, c -> c.basicAck(1, false))).isEqualTo(UNKNOWN_TAG + "1");
@@ -191,7 +191,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whatNeedsNoAcknowledgementTakesNone() throws Exception {
+    void aNoAckDeliveryCannotBeAcknowledged() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a");
         Channel channel = broker.anotherChannel();
@@ -209,7 +209,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void recoveringComesBackToTheConsumer() throws Exception {
+    void recoverRedeliversToTheConsumer() throws Exception {
         String queue = broker.queue();
         Channel channel = broker.channel();
         Inbox inbox = Inbox.of(channel, queue);
@@ -220,8 +220,8 @@ class AcknowledgementTest {
     }
 
     /**
-     * A consumer with room for three that holds "1" under the delivery tag 4, "2" under 2 and "3" under 3: "1" was
-     * delivered twice.
+     * A consumer with a prefetch of three that holds "1" under the delivery tag 4, "2" under 2 and "3" under 3, because
+     * "1" was delivered twice.
      */
     private Inbox holdingInAnotherOrder(Channel channel, String queue) throws Exception {
         channel.basicQos(3);
@@ -234,7 +234,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whatIsRequeuedTogetherComesBackInTheQueuesOrder() throws Exception {
+    void messagesRequeuedTogetherReturnInTheQueuesOrder() throws Exception {
         Channel channel = broker.channel();
         Inbox inbox = holdingInAnotherOrder(channel, broker.queue());
         channel.basicNack(0, true, true);
@@ -242,7 +242,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whatIsRecoveredComesBackInTheQueuesOrder() throws Exception {
+    void recoveredMessagesReturnInTheQueuesOrder() throws Exception {
         Channel channel = broker.channel();
         Inbox inbox = holdingInAnotherOrder(channel, broker.queue());
         channel.basicRecover(true);
@@ -250,7 +250,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void whatAClosedChannelHeldGoesToAnotherConsumerInTheQueuesOrder() throws Exception {
+    void aClosedChannelsDeliveriesGoToAnotherConsumerInTheQueuesOrder() throws Exception {
         String queue = broker.queue();
         Channel channel = broker.anotherChannel();
         holdingInAnotherOrder(channel, queue);
@@ -266,13 +266,13 @@ class AcknowledgementTest {
     }
 
     @Test
-    void recoveringWithoutRequeueIsNotThere() throws Exception {
+    void recoverWithoutRequeueIsNotImplemented() throws Exception {
         assertThat(broker.reply(c -> c.basicRecover(false)))
                 .isEqualTo("connection 540 NOT_IMPLEMENTED - requeue=false");
     }
 
     @Test
-    void givingBackForEverNeverLosesAMessage() throws Exception {
+    void repeatedRequeuesNeverLoseAMessage() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a", "b");
         Channel channel = broker.anotherChannel();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** A connection for each test by RabbitMQ's own client of AMQP 1.0, to the broker of {@link BrokerUnderTest}. */
+/** Gives each test a connection of RabbitMQ's AMQP 1.0 client to the broker of {@link BrokerUnderTest}. */
 final class Amqp10Client implements BeforeEachCallback, AfterEachCallback {
     static final int PATIENCE_SECONDS = Timeouts.SECONDS;
 
@@ -52,7 +52,7 @@ final class Amqp10Client implements BeforeEachCallback, AfterEachCallback {
         return publisher.message(body.getBytes(UTF_8));
     }
 
-    /** Publishes a message, and says what became of it. */
+    /** Publishes a message, and returns its outcome. */
     static Publisher.Status publish(Publisher publisher, Message message) throws Exception {
         CompletableFuture<Publisher.Status> status = new CompletableFuture<>();
         publisher.publish(message, context -> status.complete(context.status()));

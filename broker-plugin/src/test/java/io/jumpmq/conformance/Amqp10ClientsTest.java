@@ -30,7 +30,7 @@ import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Clients of AMQP 1.0 as applications use them: RabbitMQ's own for version 4, and JMS. */
+/** AMQP 1.0 clients as applications use them: RabbitMQ's client for version 4, and JMS. */
 class Amqp10ClientsTest {
 
     @RegisterExtension
@@ -179,7 +179,7 @@ class Amqp10ClientsTest {
 
     @Test
     @JumpMqOnly("RabbitMQ refuses transactions with another text")
-    void jmsSendsReceivesAndBrowsesNothingItShouldNot() throws Exception {
+    void jmsSendsAndReceives() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         JmsConnectionFactory jms = jms();
         try (JMSContext context = jms.createContext(JMSContext.CLIENT_ACKNOWLEDGE)) {

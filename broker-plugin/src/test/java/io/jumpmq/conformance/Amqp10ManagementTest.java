@@ -59,7 +59,7 @@ class Amqp10ManagementTest {
                 .sourceExchange(ring)
                 .destinationQueue(queues.get(0))
                 .key("5")
-                .bind(); // Another weight for the same queue, not another binding.
+                .bind(); // This changes the queue's weight, and adds no second binding.
 
         Publisher publisher = client.connection().publisherBuilder().build();
         int keys = 200;
@@ -161,7 +161,7 @@ class Amqp10ManagementTest {
     }
 
     @Test
-    void aMessageCrossesDiesAndCrossesAgain() throws Exception {
+    void aMessageKeepsItsPropertiesAcrossProtocolsAndDeadLettering() throws Exception {
         String dead = queue();
         String name = management
                 .queue(broker.newQueueName())

@@ -24,7 +24,7 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What messages of AMQP 1.0 say counts as much as what those of 0-9-1 say: for rings, other exchanges and queues. */
+/** Rings, other exchanges and queues act on the properties of AMQP 1.0 messages as they do on those of AMQP 0-9-1. */
 class Amqp10MessagesTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -66,7 +66,7 @@ class Amqp10MessagesTest {
     }
 
     @Test
-    @SuppressWarnings("JavaUtilDate") // The client knows no other time.
+    @SuppressWarnings("JavaUtilDate") // The client's API takes only a Date.
     @JumpMqOnly("RabbitMQ hashes a UUID message id differently in the two protocols")
     void ringsHashTheSamePropertiesInBothProtocols() throws Exception {
         expectSameQueues(
@@ -108,7 +108,7 @@ class Amqp10MessagesTest {
     }
 
     @Test
-    void copiesGoToOtherKeys() throws Exception {
+    void ccAndBccKeysAreRouted() throws Exception {
         String queue = broker.queue();
         String copies = broker.queue();
         Publisher publisher =
@@ -120,7 +120,7 @@ class Amqp10MessagesTest {
     }
 
     @Test
-    void priorityAndTimeToLiveCount() throws Exception {
+    void priorityAndTimeToLiveTakeEffect() throws Exception {
         String dead = broker.queue();
         String queue = broker.queue(
                 Map.of("x-max-priority", 9, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead));
@@ -139,7 +139,7 @@ class Amqp10MessagesTest {
                 .contains("reason=expired", "original-expiration=1");
     }
 
-    /** Notes on a message how often it was tried, and gives it back once, then up. */
+    /** Annotates a message with its number of attempts. It requeues the message once, and then discards it. */
     private static void tryTwice(Consumer.Context context, Message message) {
         if (message.hasAnnotation("x-opt-tried")) {
             context.discard(Map.of("x-opt-tried", "twice"));
@@ -150,7 +150,7 @@ class Amqp10MessagesTest {
 
     @Test
     @JumpMqOnly("RabbitMQ 4.2 has no x-acquired-count")
-    void whatAConsumerNotesOnAMessageStaysOnItInAQuorumQueue() throws Exception {
+    void aQuorumQueueKeepsAConsumersAnnotations() throws Exception {
         String dead = broker.queue();
         String queue = broker.newQueueName();
         broker.channel()

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Links of AMQP 1.0, by a client that leaves nothing to chance, beside clients of 0-9-1. */
+/** AMQP 1.0 links, driven by a low-level client that controls every frame, together with AMQP 0-9-1 clients. */
 class Amqp10Test {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -82,7 +82,7 @@ class Amqp10Test {
     }
 
     @Test
-    void whatIsPublishedIsAcceptedAndDelivered() throws Exception {
+    void aPublishedMessageIsAcceptedAndDelivered() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Tracker tracker = sender("/queues/" + queue).send(message("hello"));
         assertThat(tracker.awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
@@ -149,7 +149,7 @@ class Amqp10Test {
     }
 
     @Test
-    void whatFindsNoQueueIsReleased() throws Exception {
+    void anUnroutableMessageIsReleased() throws Exception {
         Tracker tracker =
                 sender("/exchanges/" + broker.exchange("direct") + "/nowhere").send(message("lost"));
         assertThat(tracker.awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
@@ -159,7 +159,7 @@ class Amqp10Test {
     }
 
     @Test
-    void whatFindsNoQueueHasAnotherChanceInAnAlternateExchange() throws Exception {
+    void anUnroutableMessageGoesToTheAlternateExchange() throws Exception {
         String alternate = broker.exchange("fanout");
         String queue = broker.bound(alternate, "");
         String exchange = broker.exchange("direct", Map.of("alternate-exchange", alternate));
@@ -168,7 +168,7 @@ class Amqp10Test {
     }
 
     @Test
-    void whatAFullQueueRefusesIsRejected() throws Exception {
+    void aMessageForAFullQueueIsRejected() throws Exception {
         String queue = broker.sharedQueue(Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
         Tracker refused = accepted(sender("/queues/" + queue), "first").send(message("second"));
         assertThat(refused.awaitSettlement(Timeouts.SECONDS, TimeUnit.SECONDS)
@@ -187,7 +187,7 @@ class Amqp10Test {
     }
 
     @Test
-    void aLongMessageComesAndGoesInManyFrames() throws Exception {
+    void aLargeMessageIsSentAndReceivedInManyFrames() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         byte[] body = new byte[3_000_000];
         new Random(10).nextBytes(body);
@@ -247,7 +247,7 @@ class Amqp10Test {
     }
 
     @Test
-    void aSingleActiveConsumersSuccessorGoesOn() throws Exception {
+    void aSingleActiveConsumersSuccessorTakesOver() throws Exception {
         String queue = broker.sharedQueue(Map.of("x-single-active-consumer", true));
         Receiver first = receiver(queue, 10);
         Receiver second = receiver(queue, 10);
@@ -267,7 +267,7 @@ class Amqp10Test {
                 "/queues/" + queue, new ReceiverOptions().creditWindow(0).properties(Map.of("rabbitmq:priority", 5)));
         high.openFuture().get(Timeouts.SECONDS, TimeUnit.SECONDS);
         high.addCredit(1);
-        receiver(queue, 0); // When this one is there, so is the credit.
+        receiver(queue, 0); // Once this link is attached, the broker has received the earlier credit too.
         broker.publish(queue, "1", "2");
         assertThat(text(next(high))).isEqualTo("1");
         assertThat(text(next(low))).isEqualTo("2");
@@ -289,7 +289,7 @@ class Amqp10Test {
     }
 
     @Test
-    void drainBringsWhatThereIsAndTakesBackTheRest() throws Exception {
+    void drainDeliversReadyMessagesAndCancelsTheRemainingCredit() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         broker.publish(queue, "1", "2");
         Receiver receiver = receiver(queue, 10);
@@ -304,7 +304,7 @@ class Amqp10Test {
     }
 
     @Test
-    void whatWasNotSettledReturnsInOrderWhenTheLinkEnds() throws Exception {
+    void unsettledMessagesReturnInOrderWhenTheLinkEnds() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         broker.publish(queue, "1", "2", "3");
         Receiver receiver = receiver(queue, 3);
@@ -343,7 +343,7 @@ class Amqp10Test {
 
     @Test
     @JumpMqOnly("RabbitMQ has other error texts")
-    void aLinkThatMayNotBeIsRefusedAndItsSessionGoesOn() throws Exception {
+    void anInvalidLinkIsRefusedAndItsSessionContinues() throws Exception {
         Sender good = sender("/queues/" + broker.sharedQueue(Map.of()));
         expectRefused("amqp:not-found", "no queue 'none' in vhost '/'", () -> receiver("none", 1));
         expectRefused("amqp:not-found", "no queue 'none' in vhost '/'", () -> sender("/queues/none"));
@@ -408,7 +408,7 @@ class Amqp10Test {
 
     @Test
     @JumpMqOnly("RabbitMQ has another product name and version")
-    void theServerTellsWhatItIs() throws Exception {
+    void theServerReportsItsProperties() throws Exception {
         assertThat(connection.properties()).containsEntry("product", "JumpMQ").containsEntry("version", "4.2.0");
         assertThat(connection.offeredCapabilities()).contains("LINK_PAIR_V1_0", "ANONYMOUS-RELAY");
     }

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A broker whose queues may hold little: publishers wait, consumers go on, and nothing is lost. */
+/** A broker with little memory: publishers are blocked, consumers continue, and nothing is lost. */
 class BackPressureTest {
     private static final int LIMIT_BYTES = 4 << 20;
     private static final int MESSAGES = 40_000;
 
     @Test
-    void publishersWaitWhileConsumersGoOn() throws Exception {
+    void publishersAreBlockedWhileConsumersContinue() throws Exception {
         ExecutorService publishing = Executors.newSingleThreadExecutor();
         try (JumpMq broker = JumpMq.builder()
                 .host("127.0.0.1")
@@ -74,7 +74,7 @@ class BackPressureTest {
     /** A consumer holds more than the watermark, in bodies or in headers, and then returns all of it at once. */
     @ParameterizedTest
     @CsvSource({"1000, 0", "12, 2000"})
-    void whatComesBackLeavesMemoryForTheDiskAndPublishersGoOn(int bodyBytes, int headerBytes, @TempDir Path data)
+    void requeuedMessagesArePagedOutAndPublishersContinue(int bodyBytes, int headerBytes, @TempDir Path data)
             throws Exception {
         AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
                 .headers(Map.of("h", "x".repeat(headerBytes)))

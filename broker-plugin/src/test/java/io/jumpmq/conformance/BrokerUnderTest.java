@@ -30,15 +30,18 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** A connection and a channel for each test, to a broker that all tests share; what a test declares goes with it. */
+/**
+ * Gives each test a connection and a channel to a broker that all tests share. What a test declares is deleted after
+ * it.
+ */
 final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
 
-    /** Stopped with the process: starting one for each test would test starting. */
+    /** The shared broker, which stops with the process. Starting one for each test would take most of the time. */
     private static final class Embedded {
         static final JumpMq BROKER = JumpMq.builder().host("127.0.0.1").port(0).start();
     }
 
-    /** Tidies up after all tests; a connection for each would cost more than the tests. */
+    /** One connection that cleans up after every test, because opening one for each would cost more than the tests. */
     private static final class Janitor {
         static final Connection CONNECTION = open();
 
@@ -56,7 +59,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     private final List<String> exchanges = new ArrayList<>();
     private @Nullable Channel channel;
 
-    /** To the other nodes of a cluster, which take turns in being home to a test's queues. */
+    /** Connections to the other nodes of a cluster, which take turns at leading a test's queues. */
     private final List<Connection> elsewhere = new ArrayList<>();
 
     private int turn;
@@ -73,7 +76,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return TestedBroker.isRabbitMq();
     }
 
-    /** A factory for guest on "/"; each is for another node of a cluster. */
+    /** A factory for guest on "/". In a cluster, each factory connects to the next node. */
     static ConnectionFactory factory() {
         ConnectionFactory factory = new ConnectionFactory();
         String uri = uri();
@@ -87,7 +90,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         factory.setExceptionHandler(new DefaultExceptionHandler() {
             @Override
             public void handleUnexpectedConnectionDriverException(Connection connection, Throwable exception) {
-                // The broker ends connections here all the time: that is what many tests are about.
+                // Many of these tests make the broker close a connection, so that is not logged.
             }
         });
         return factory;
@@ -162,7 +165,10 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return name;
     }
 
-    /** A queue that goes with the first connection. In a cluster, its home is another node than that connection's. */
+    /**
+     * Declares a queue that is deleted with the first connection. In a cluster, another node than that connection's
+     * leads it.
+     */
     String queue() throws IOException {
         return queue(Map.of());
     }
@@ -172,7 +178,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return TestedBroker.isCluster() ? sharedQueue(arguments) : ownQueue(arguments);
     }
 
-    /** A queue that the first connection alone may use, and that goes with it. */
+    /** Declares a queue that is exclusive to the first connection. */
     String ownQueue() throws IOException {
         return ownQueue(Map.of());
     }
@@ -198,7 +204,9 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return Objects.requireNonNull(elsewhere.get(turn++ % elsewhere.size()).createChannel());
     }
 
-    /** A queue that every connection may use. In a cluster, its home is another node than the first connection's. */
+    /**
+     * Declares a queue that every connection may use. In a cluster, another node than the first connection's leads it.
+     */
     String sharedQueue(Map<String, Object> arguments) throws IOException {
         return (TestedBroker.isCluster() ? elsewhere() : channel())
                 .queueDeclare(newQueueName(), false, false, false, arguments)
@@ -215,7 +223,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return name;
     }
 
-    /** A new queue, bound. */
+    /** Declares a queue and binds it. */
     String bound(String exchange, String key) throws IOException {
         String queue = queue();
         channel().queueBind(queue, exchange, key);
@@ -229,8 +237,9 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Publishes with publisher confirms on: true when the broker answers with an ack, false for a nack. (The client's own
-     * {@code waitForConfirms} may tell a nack as an ack: it looks at whether all are answered and at how in two steps.)
+     * Publishes with confirms, and returns true for an ack and false for a nack. The client's own {@code
+     * waitForConfirms} may report a nack as an ack, because it checks the pending confirms and their outcome in two
+     * steps.
      */
     boolean confirmed(String exchange, String key, String body) throws Exception {
         channel().confirmSelect();
@@ -290,8 +299,8 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Waits until this many messages are ready. RabbitMQ answers such questions before it looks at messages that wait in
-     * front of the queue: to count what was just published, {@link #drain} it.
+     * Waits until this many messages are ready. RabbitMQ may answer before it has processed earlier publishes, so use
+     * {@link #drain} to count messages that were just published.
      */
     void awaitReady(String queue, int expected) {
         await().untilAsserted(
@@ -334,7 +343,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         try {
             mistake.on(channel);
         } catch (IOException | AlreadyClosedException e) {
-            // The listener knows why.
+            // The shutdown listener records the reason.
         }
         return reply.get(Timeouts.SECONDS, TimeUnit.SECONDS);
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Channels come and go, and fail alone. */
+/** Channels open and close, and an error closes only its own channel. */
 class ChannelTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -46,10 +46,13 @@ class ChannelTest {
         assertThat(connection.createChannel(77).queueDeclare().getQueue()).isNotEmpty();
     }
 
-    /** Whoever hears that a channel, or a connection, is closed finds what it held in its place, whatever comes behind it. */
+    /**
+     * When a client receives close-ok for a channel or a connection, its deliveries are already back in their places,
+     * ahead of later messages.
+     */
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void whatAClosedChannelHeldIsBackWhenItsClientIsTold(boolean consumes, boolean connection) throws Exception {
+    void aClosedChannelsDeliveriesAreRequeuedBeforeCloseOk(boolean consumes, boolean connection) throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Channel other = broker.channel();
         for (int i = 0; i < 30; i++) {
@@ -127,7 +130,7 @@ class ChannelTest {
     }
 
     @Test
-    void whatAFailedChannelHeldIsRequeued() throws Exception {
+    void aFailedChannelsDeliveriesAreRequeued() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a", "b");
         Channel channel = broker.anotherChannel();
@@ -138,7 +141,7 @@ class ChannelTest {
     }
 
     @Test
-    void whatAClosedConnectionHeldIsRequeued() throws Exception {
+    void aClosedConnectionsDeliveriesAreRequeued() throws Exception {
         String queue = broker.sharedQueue(java.util.Map.of());
         broker.publish(queue, "a", "b");
         Connection connection = broker.connect();
@@ -152,7 +155,7 @@ class ChannelTest {
     }
 
     @Test
-    void whatALostConnectionHeldIsRequeued() throws Exception {
+    void aLostConnectionsDeliveriesAreRequeued() throws Exception {
         String queue = broker.sharedQueue(java.util.Map.of());
         broker.publish(queue, "a");
         Connection connection = broker.connect();

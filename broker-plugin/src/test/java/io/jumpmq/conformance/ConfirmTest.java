@@ -15,13 +15,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The broker says what it has taken over, and what it could not. */
+/** Publisher confirms report which messages the broker has accepted, and which it has not. */
 class ConfirmTest {
 
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
 
-    /** What comes back on a channel, in its order. */
+    /** Records the confirms and returns of a channel in their order. */
     private static List<String> eventsOf(Channel channel) {
         List<String> events = new CopyOnWriteArrayList<>();
         channel.addReturnListener(returned -> events.add("return " + returned.getReplyCode() + " "
@@ -111,7 +111,7 @@ class ConfirmTest {
     }
 
     @Test
-    void oneConfirmIsForAllQueues() throws Exception {
+    void oneConfirmCoversAllQueues() throws Exception {
         String exchange = broker.exchange("fanout");
         List<String> queues = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
@@ -129,7 +129,7 @@ class ConfirmTest {
     }
 
     @Test
-    void whatWasConfirmedIsThereForEverybody() throws Exception {
+    void aConfirmedMessageIsVisibleToEveryConnection() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Channel other = broker.connect().createChannel();
         broker.channel().confirmSelect();
@@ -185,7 +185,7 @@ class ConfirmTest {
     }
 
     @Test
-    void aQueueThatGoesLeavesNothingUnconfirmed() throws Exception {
+    void deletingAQueueLeavesNothingUnconfirmed() throws Exception {
         Channel channel = broker.channel();
         channel.confirmSelect();
         Channel other = broker.anotherChannel();
@@ -200,7 +200,7 @@ class ConfirmTest {
     }
 
     @Test
-    void publishingToNoExchangeEndsTheChannel() throws Exception {
+    void publishingToAMissingExchangeClosesTheChannel() throws Exception {
         String exchange = unique("none");
         assertThat(broker.reply(c -> {
                     c.confirmSelect();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How connections begin, what is agreed on, and how they end. */
+/** How connections open, negotiate their limits, and close. */
 class ConnectionTest {
     private static final String LOGIN_REFUSED =
             "ACCESS_REFUSED - Login was refused using authentication mechanism %s. For details see the broker logfile.";
@@ -49,7 +49,7 @@ class ConnectionTest {
                 "per_consumer_qos",
                 "direct_reply_to"
             })
-    void theServerSaysWhatItCanDo(String capability) {
+    void theServerListsItsCapabilities(String capability) {
         Object capabilities =
                 broker.channel().getConnection().getServerProperties().get("capabilities");
         assertThat(capabilities)
@@ -86,7 +86,7 @@ class ConnectionTest {
     }
 
     @Test
-    void aClientMayAskForLess() throws Exception {
+    void aClientMayAskForLowerLimits() throws Exception {
         ConnectionFactory factory = factory();
         factory.setRequestedFrameMax(TestedBroker.smallestFrameMax());
         factory.setRequestedChannelMax(3);
@@ -133,7 +133,7 @@ class ConnectionTest {
     }
 
     @Test
-    void aWrongPasswordIsRefusedAloud() {
+    void aWrongPasswordIsRefusedWithAnError() {
         ConnectionFactory factory = factory();
         factory.setPassword("wrong");
         assertThatThrownBy(() -> broker.connect(factory))
@@ -142,7 +142,7 @@ class ConnectionTest {
     }
 
     @Test
-    void anUnknownUserIsRefusedInTheSameWords() {
+    void anUnknownUserGetsTheSameErrorAsAWrongPassword() {
         ConnectionFactory factory = factory();
         factory.setUsername("nobody");
         assertThatThrownBy(() -> broker.connect(factory))

@@ -117,7 +117,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void everyMessageGoesToOneQueueAndEqualKeysMeet() throws Exception {
+    void everyMessageGoesToOneQueueAndEqualKeysToTheSame() throws Exception {
         String exchange = exchange(null);
         List<String> queues =
                 List.of(bound(exchange, "1"), bound(exchange, "1"), bound(exchange, "2"), bound(exchange, "2"));
@@ -154,7 +154,7 @@ class ConsistentHashTest {
         }
     }
 
-    /** Runs against RabbitMQ too: that is what the algorithm is for. */
+    /** This runs against RabbitMQ too, since matching RabbitMQ is the purpose of this algorithm. */
     @Test
     void theRabbitmqAlgorithmPlacesEveryKeyAsRabbitmqDoes() throws Exception {
         String exchange = exchange(Map.of("hash-algorithm", "rabbitmq"));
@@ -176,7 +176,7 @@ class ConsistentHashTest {
 
     @Test
     @JumpMqOnly("RabbitMQ has one name for each")
-    void anArgumentHasASecondName() throws Exception {
+    void argumentAliasesAreAccepted() throws Exception {
         String exchange = exchange(Map.of("x-hash-on", "key", "x-algorithm", "rabbitmq"));
         List<String> queues = List.of(bound(exchange, "1"), bound(exchange, "1"), bound(exchange, "1"));
         byte[] key = "the key".getBytes(UTF_8);
@@ -250,7 +250,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void queuesThatGoTakeTheirBucketsAlong() throws Exception {
+    void deletedQueuesLoseTheirBuckets() throws Exception {
         String exchange = exchange(null);
         bound(exchange, "1");
         Connection owner = broker.connect();
@@ -270,7 +270,8 @@ class ConsistentHashTest {
             for (int i = 0; i < 50; i++) {
                 channel.basicPublish(exchange, "k" + i, true, null, new byte[] {1});
             }
-            if (TestedBroker.isRabbitMq()) { // It nacks what it routes to a queue that is being deleted.
+            if (TestedBroker
+                    .isRabbitMq()) { // RabbitMQ nacks a message that it routes to a queue that is being deleted.
                 assertThat(channel.waitForConfirms(Timeouts.MILLIS)).isTrue();
             } else {
                 channel.waitForConfirmsOrDie(Timeouts.MILLIS);
@@ -280,7 +281,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void anEmptyRingReturnsWhatIsMandatory() throws Exception {
+    void anEmptyRingReturnsMandatoryMessages() throws Exception {
         String exchange = exchange(null);
         Channel channel = broker.channel();
         List<String> returned = new CopyOnWriteArrayList<>();

@@ -14,13 +14,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Who consumes gets messages, in turn, until it leaves or its queue does. */
+/** Consumers get messages in turn, until they are cancelled or their queue is deleted. */
 class ConsumerTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
 
     @Test
-    void whatWaitsIsDeliveredInItsOrder() throws Exception {
+    void readyMessagesAreDeliveredInOrder() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1", "2");
         Inbox inbox = Inbox.of(broker.channel(), queue);
@@ -29,7 +29,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aDeliverySaysWhereItComesFrom() throws Exception {
+    void aDeliveryNamesItsExchangeAndRoutingKey() throws Exception {
         String queue = broker.bound("amq.topic", "a.#");
         Inbox inbox = new Inbox(broker.channel());
         broker.channel().basicConsume(queue, false, "mine", inbox);
@@ -43,7 +43,7 @@ class ConsumerTest {
     }
 
     @Test
-    void theServerMakesUpTags() throws Exception {
+    void theServerGeneratesConsumerTags() throws Exception {
         String queue = broker.queue();
         String one = broker.channel().basicConsume(queue, new Inbox(broker.channel()));
         String two = broker.channel().basicConsume(queue, new Inbox(broker.channel()));
@@ -51,7 +51,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aTagIsUsedOnce() throws Exception {
+    void aDuplicateConsumerTagIsRefused() throws Exception {
         String queue = broker.queue();
         assertThat(broker.reply(c -> {
                     c.basicConsume(queue, true, "mine", new Inbox(c));
@@ -121,7 +121,7 @@ class ConsumerTest {
     }
 
     @Test
-    void anExclusiveConsumerIsAlone() throws Exception {
+    void anExclusiveConsumerExcludesOthers() throws Exception {
         String queue = broker.queue();
         String inUse = "channel 403 ACCESS_REFUSED - queue '" + queue + "' in vhost '/' in exclusive use";
         Channel channel = broker.channel();
@@ -146,7 +146,7 @@ class ConsumerTest {
     }
 
     @Test
-    void ownMessagesComeEvenIfNoLocalIsAsked() throws Exception {
+    void noLocalIsIgnored() throws Exception {
         String queue = broker.queue();
         Inbox inbox = new Inbox(broker.channel());
         broker.channel().basicConsume(queue, true, "", true, false, null, inbox);
@@ -167,7 +167,7 @@ class ConsumerTest {
     }
 
     @Test
-    void whatACancelledConsumerHoldsStaysWithItsChannel() throws Exception {
+    void aCancelledConsumersDeliveriesStayWithItsChannel() throws Exception {
         String queue = broker.queue();
         Channel channel = broker.anotherChannel();
         Inbox inbox = new Inbox(channel);
@@ -182,7 +182,7 @@ class ConsumerTest {
     }
 
     @Test
-    void consumersAreToldThatTheirQueueIsGone() throws Exception {
+    void consumersAreCancelledWhenTheirQueueIsDeleted() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Inbox one = new Inbox(broker.channel());
         broker.channel().basicConsume(queue, true, "one", one);
@@ -195,9 +195,11 @@ class ConsumerTest {
         assertThat(elsewhere.isOpen()).isTrue();
     }
 
-    /** Again and again, on two connections: whoever is told that it is over finds the queue gone at once. */
+    /**
+     * This repeats many times on two connections: once a client has its cancel-ok, the queue must already be deleted.
+     */
     @Test
-    void anAutoDeleteQueueIsGoneBeforeItsLastConsumerIsToldThatItLeft() throws Exception {
+    void anAutoDeleteQueueIsDeletedBeforeItsLastConsumerGetsTheAnswer() throws Exception {
         Channel consumes = broker.connect().createChannel();
         for (int i = 0; i < 30; i++) {
             String queue =
@@ -229,7 +231,7 @@ class ConsumerTest {
     }
 
     @Test
-    void whatWasDeliveredFromAQueueThatIsGoneIsAcknowledgedAllTheSame() throws Exception {
+    void aDeliveryFromADeletedQueueCanStillBeAcknowledged() throws Exception {
         Channel channel = broker.channel();
         String queue = broker.queue();
         Inbox inbox = Inbox.of(channel, queue);
@@ -242,7 +244,7 @@ class ConsumerTest {
     }
 
     @Test
-    void consumersAreToldWhenTheOwnerTakesAnExclusiveQueueAlong() throws Exception {
+    void anExclusiveQueueRefusesOtherConsumersAndEndsWithItsOwner() throws Exception {
         Connection owner = broker.connect();
         Channel channel = owner.createChannel();
         String queue = channel.queueDeclare().getQueue();
@@ -291,7 +293,7 @@ class ConsumerTest {
     }
 
     @Test
-    void nothingIsNoPriority() throws Exception {
+    void aVoidConsumerPriorityIsRefused() throws Exception {
         String queue = broker.queue();
         assertThat(broker.reply(c -> Inbox.of(c, queue, Collections.singletonMap("x-priority", null))))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - invalid arg 'x-priority' for queue '" + queue

@@ -22,12 +22,14 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Messages that a queue gives up go to its dead letter exchange, and tell why. */
+/**
+ * Messages that a queue rejects, expires or drops go to its dead-letter exchange, with headers that give the reason.
+ */
 class DeadLetterTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
 
-    /** A queue whose dead letters go to that queue. */
+    /** Declares a queue whose dead letters go to the given queue. */
     private String queueTo(String dead, Object... more) throws Exception {
         Map<String, Object> arguments = new HashMap<>();
         arguments.put("x-dead-letter-exchange", "");
@@ -54,7 +56,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void aRejectedMessageTellsItsStory() throws Exception {
+    void aRejectedMessageGetsDeathHeaders() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);
         String exchange = broker.exchange("direct");
@@ -103,7 +105,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void anExpiredMessageExpiresNoMore() throws Exception {
+    void theDeadLetterOfAnExpiredMessageHasNoExpiration() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);
         broker.channel()
@@ -120,7 +122,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void messagesOfAQueuesOwnTimeAreDeadLetteredInTheirOrder() throws Exception {
+    void messagesThatExceedTheQueuesTtlAreDeadLetteredInOrder() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead, "x-message-ttl", 20);
         broker.publish(queue, "1", "2", "3");
@@ -128,7 +130,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void messagesThatArePushedOutSaySo() throws Exception {
+    void overflowingMessagesHaveTheReasonMaxlen() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead, "x-max-length", 1);
         broker.publish(queue, "1", "2");
@@ -136,7 +138,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void everyWayOfRefusingIsARejection() throws Exception {
+    void rejectAndNackBothGiveTheReasonRejected() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);
         broker.publish(queue, "1", "2", "3", "4");
@@ -149,7 +151,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void withoutAKeyOfItsOwnTheMessagesKeyRemains() throws Exception {
+    void withoutADeadLetterRoutingKeyTheMessageKeepsItsOwn() throws Exception {
         String exchange = broker.exchange("topic");
         String dead = broker.bound(exchange, "*.*");
         String queue = broker.queue(Map.of("x-dead-letter-exchange", exchange));
@@ -179,7 +181,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void copiesAreRoutedAgainUnlessTheQueueNamesAKey() throws Exception {
+    void ccKeysAreRoutedAgainUnlessTheQueueNamesAKey() throws Exception {
         String exchange = broker.exchange("direct");
         String dead = broker.bound(exchange, "copy");
         String queue = broker.queue(Map.of("x-dead-letter-exchange", exchange));
@@ -230,7 +232,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void aCircleWithoutARejectionEnds() throws Exception {
+    void aCycleWithoutARejectionDropsTheMessage() throws Exception {
         String one = unique("q");
         String two = broker.queue(
                 Map.of("x-message-ttl", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", one));
@@ -243,7 +245,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void aCircleWithARejectionGoesOn() throws Exception {
+    void aCycleWithARejectionContinues() throws Exception {
         String queue = unique("q");
         Map<String, Object> arguments = Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue);
         broker.channel().queueDeclare(queue, false, true, false, arguments);
@@ -255,7 +257,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void anExchangeThatIsNotThereLosesDeadLetters() throws Exception {
+    void deadLettersForAMissingExchangeAreDropped() throws Exception {
         String exchange = broker.newExchangeName();
         String queue = broker.queue(Map.of("x-dead-letter-exchange", exchange));
         broker.publish(queue, "lost");
@@ -269,7 +271,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void purgedAndDeletedMessagesAreNoDeadLetters() throws Exception {
+    void purgedAndDeletedMessagesAreNotDeadLettered() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);
         broker.publish(queue, "1");
@@ -315,7 +317,7 @@ class DeadLetterTest {
 
     @Test
     @JumpMqOnly("RabbitMQ tries again after three minutes")
-    void whatMustNotGetLostWaitsForItsTarget() throws Exception {
+    void anAtLeastOnceDeadLetterWaitsForItsTarget() throws Exception {
         String target = broker.newQueueName();
         String queue = atLeastOnce(target);
         broker.publish(queue, "1", "2", "3");
@@ -340,7 +342,7 @@ class DeadLetterTest {
 
     @Test
     @JumpMqOnly("RabbitMQ tries again after three minutes")
-    void whatIsTriedAgainGoesOnlyToThoseWhoRefusedIt() throws Exception {
+    void aRetryGoesOnlyToTheQueuesThatRefusedIt() throws Exception {
         String exchange = broker.exchange("fanout");
         String takes = broker.bound(exchange, "");
         String refuses = broker.newQueueName();
@@ -357,7 +359,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void aDeadLetterWithoutARouteIsLostOtherwise() throws Exception {
+    void anUnroutableAtMostOnceDeadLetterIsDropped() throws Exception {
         String target = broker.newQueueName();
         String queue = broker.queue(Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", target));
         broker.publish(queue, "1", "2");
@@ -370,7 +372,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void aStrategyIsOneOfTwoAndForQuorumQueues() {
+    void theStrategyHasTwoValuesAndNeedsAQuorumQueue() {
         assertThat(BrokerUnderTest.replyTo(() -> broker.anotherChannel()
                         .queueDeclare(
                                 BrokerUnderTest.unique("q"),

@@ -86,7 +86,7 @@ class DirectReplyToTest {
     }
 
     @Test
-    void declaringAnAddressTellsWhetherSomebodyStillWaits() throws Exception {
+    void declaringAReplyAddressShowsWhetherItIsStillOpen() throws Exception {
         Channel client = broker.anotherChannel();
         String tag = client.basicConsume(REPLY_TO, true, new Inbox(client));
         String address = request(client, null);
@@ -124,7 +124,7 @@ class DirectReplyToTest {
     }
 
     @Test
-    void afterACancelAnotherMayConsume() throws Exception {
+    void aNewReplyConsumerMayStartAfterACancel() throws Exception {
         Channel client = broker.channel();
         client.basicCancel(client.basicConsume(REPLY_TO, true, new Inbox(client)));
         Inbox second = new Inbox(client);

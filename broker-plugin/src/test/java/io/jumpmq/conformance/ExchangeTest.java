@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The life of exchanges: declaring, finding, deleting. */
+/** Declaring, checking and deleting exchanges. */
 class ExchangeTest {
     private static final String BAD_TYPE =
             expected("connection 503 COMMAND_INVALID", "channel 406 PRECONDITION_FAILED");
@@ -33,7 +33,7 @@ class ExchangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"direct", "fanout", "topic", "headers", "x-consistent-hash"})
-    void anExchangeOfEveryTypeIsDeclaredTwiceAlike(String type) throws Exception {
+    void anExchangeOfEveryTypeCanBeRedeclared(String type) throws Exception {
         String exchange = broker.exchange(type);
         broker.channel().exchangeDeclare(exchange, type, false, false, null);
         broker.channel().exchangeDeclarePassive(exchange);
@@ -48,7 +48,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anExchangeThatIsNotThereIsNotFound() throws Exception {
+    void aMissingExchangeIsNotFound() throws Exception {
         String exchange = unique("none");
         String expected = "channel 404 NOT_FOUND - no exchange '" + exchange + "' in vhost '/'";
         assertThat(broker.reply(c -> c.exchangeDeclarePassive(exchange))).isEqualTo(expected);
@@ -63,7 +63,7 @@ class ExchangeTest {
     }
 
     @Test
-    void deletingAnExchangeThatIsNotThereSucceeds() throws Exception {
+    void deletingAMissingExchangeSucceeds() throws Exception {
         broker.channel().exchangeDelete(unique("none"));
         broker.channel().exchangeDelete(unique("none"), true);
     }
@@ -99,7 +99,7 @@ class ExchangeTest {
     }
 
     @Test
-    void internalOrNotIsNotEquivalent() throws Exception {
+    void anotherInternalFlagIsNotEquivalent() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclare(exchange, "direct", false, false, true, null)))
                 .isEqualTo(inequivalent(exchange, "'internal' for EXCHANGE: received 'true' but current is 'false'"));
@@ -132,7 +132,7 @@ class ExchangeTest {
     }
 
     @Test
-    void argumentsThatMeanNothingAreIgnoredInComparing() throws Exception {
+    void unknownArgumentsAreIgnoredInARedeclaration() throws Exception {
         String exchange = broker.exchange("direct", Map.of("x-mine", 1));
         broker.channel().exchangeDeclare(exchange, "direct", false, false, Map.of("x-mine", 2));
         broker.channel().exchangeDeclare(exchange, "direct", false, false, null);
@@ -166,7 +166,7 @@ class ExchangeTest {
     }
 
     @Test
-    void theDefaultExchangeIsNobodysToChange() throws Exception {
+    void theDefaultExchangeCannotBeChanged() throws Exception {
         String queue = broker.queue();
         assertThat(broker.reply(c -> c.exchangeDeclare("", "direct", true))).isEqualTo(DEFAULT_EXCHANGE);
         assertThat(broker.reply(c -> c.exchangeDeclarePassive(""))).isEqualTo(DEFAULT_EXCHANGE);
@@ -256,7 +256,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAutoDeleteExchangeGoesWithItsLastBinding() throws Exception {
+    void anAutoDeleteExchangeIsDeletedWithItsLastBinding() throws Exception {
         String exchange = broker.newExchangeName();
         Channel channel = broker.channel();
         channel.exchangeDeclare(exchange, "direct", false, true, null);
@@ -278,7 +278,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAutoDeleteExchangeGoesWithTheQueueThatWasBoundToIt() throws Exception {
+    void anAutoDeleteExchangeIsDeletedWithItsLastQueue() throws Exception {
         String exchange = broker.newExchangeName();
         broker.channel().exchangeDeclare(exchange, "fanout", false, true, null);
         String queue = broker.bound(exchange, "");
@@ -287,7 +287,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAutoDeleteExchangeGoesWithTheConnectionOfTheLastQueue() throws Exception {
+    void anAutoDeleteExchangeIsDeletedWithTheConnectionOfItsLastQueue() throws Exception {
         String exchange = broker.newExchangeName();
         broker.channel().exchangeDeclare(exchange, "fanout", false, true, null);
         Connection connection = broker.connect();
@@ -298,7 +298,7 @@ class ExchangeTest {
     }
 
     @Test
-    void autoDeleteExchangesFollowEachOther() throws Exception {
+    void autoDeleteCascadesThroughExchanges() throws Exception {
         Channel channel = broker.channel();
         List<String> chain = List.of(broker.newExchangeName(), broker.newExchangeName(), broker.newExchangeName());
         for (String exchange : chain) {
@@ -314,7 +314,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAutoDeleteSourceGoesWithTheExchangeThatWasBoundToIt() throws Exception {
+    void anAutoDeleteSourceIsDeletedWithItsDestinationExchange() throws Exception {
         Channel channel = broker.channel();
         String source = broker.newExchangeName();
         channel.exchangeDeclare(source, "fanout", false, true, null);
@@ -325,10 +325,10 @@ class ExchangeTest {
     }
 
     @Test
-    void withoutWaitingAnExchangeIsDeclaredAndDeletedAllTheSame() throws Exception {
+    void noWaitDeclaresAndDeletesAnExchange() throws Exception {
         String exchange = broker.newExchangeName();
         broker.channel().exchangeDeclareNoWait(exchange, "direct", false, false, false, null);
-        broker.channel().queueDeclare(); // Once this is answered, what came before it is done.
+        broker.channel().queueDeclare(); // Once this is answered, the earlier methods have taken effect.
         assertThat(broker.exchangeExists(exchange)).isTrue();
         broker.channel().exchangeDeleteNoWait(exchange, false);
         broker.channel().queueDeclare();
@@ -336,14 +336,14 @@ class ExchangeTest {
     }
 
     @Test
-    void withoutWaitingAnErrorIsToldAllTheSame() throws Exception {
+    void noWaitStillReportsAnError() throws Exception {
         String exchange = broker.exchange("direct");
         assertThat(broker.reply(c -> c.exchangeDeclareNoWait(exchange, "fanout", false, false, false, null)))
                 .startsWith("channel 406");
     }
 
     @Test
-    void aDeletedExchangeTakesItsBindingsAlong() throws Exception {
+    void deletingAnExchangeDeletesItsBindings() throws Exception {
         String exchange = broker.exchange("direct");
         String queue = broker.bound(exchange, "k");
         broker.channel().exchangeDelete(exchange);
@@ -369,7 +369,7 @@ class ExchangeTest {
     }
 
     @Test
-    void nothingIsNoAlternateAndNoMatch() throws Exception {
+    void aVoidAlternateExchangeOrMatchModeIsRefused() throws Exception {
         assertThat(broker.reply(c -> c.exchangeDeclare(
                         BrokerUnderTest.unique("x"),
                         "direct",

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Messages and queues that live for a limited time. */
+/** The TTL of messages, and the expiry of queues. */
 class ExpiryTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -26,7 +26,7 @@ class ExpiryTest {
         broker.channel().confirmSelect();
     }
 
-    /** Waits until all that was published has arrived, and until that has gone. */
+    /** Waits until all published messages have arrived, and then until only {@code left} of them remain. */
     private void awaitGone(String queue, int left) throws Exception {
         broker.channel().waitForConfirmsOrDie();
         await().until(() -> broker.channel().messageCount(queue) == left);
@@ -52,7 +52,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aMessageMayExpireOfItself() throws Exception {
+    void aMessageExpiresByItsOwnExpiration() throws Exception {
         String queue = broker.queue();
         publish(queue, "20", "gone");
         publish(queue, "3600000", "there");
@@ -61,7 +61,7 @@ class ExpiryTest {
     }
 
     @Test
-    void theShorterOfBothTimesCounts() throws Exception {
+    void theShorterOfBothTtlsApplies() throws Exception {
         String patient = broker.queue(Map.of("x-message-ttl", 3_600_000));
         publish(patient, "20", "gone");
         String hasty = broker.queue(Map.of("x-message-ttl", 20));
@@ -71,7 +71,7 @@ class ExpiryTest {
     }
 
     @Test
-    void timeZeroIsForWhoeverWaits() throws Exception {
+    void aTtlOfZeroDeliversOnlyToAWaitingConsumer() throws Exception {
         String queue = broker.queue(Map.of("x-message-ttl", 0));
         broker.publish(queue, "nobody waits");
         assertThat(broker.drain(queue)).isEmpty();
@@ -81,7 +81,7 @@ class ExpiryTest {
     }
 
     @Test
-    void anExpirationOfZeroIsForWhoeverWaits() throws Exception {
+    void anExpirationOfZeroDeliversOnlyToAWaitingConsumer() throws Exception {
         String queue = broker.queue();
         publish(queue, "0", "nobody waits");
         assertThat(broker.drain(queue)).isEmpty();
@@ -91,11 +91,12 @@ class ExpiryTest {
     }
 
     @Test
-    void whatIsHeldDoesNotExpireUntilItComesBack() throws Exception {
+    void anUnacknowledgedMessageExpiresOnlyAfterItIsRequeued() throws Exception {
         String queue = broker.queue(Map.of("x-message-ttl", 50));
         Channel channel = broker.anotherChannel();
         Inbox inbox = new Inbox(channel);
-        String consumer = channel.basicConsume(queue, false, inbox); // First, or the message might expire in the queue.
+        String consumer = channel.basicConsume(
+                queue, false, inbox); // The consumer subscribes first, or the message might expire in the queue.
         broker.publish(queue, "held");
         long tag = inbox.next().getEnvelope().getDeliveryTag();
         channel.basicCancel(consumer);
@@ -103,12 +104,12 @@ class ExpiryTest {
         broker.publish(probe, "a clock");
         awaitGone(probe, 0);
         channel.basicReject(tag, true);
-        channel.messageCount(queue); // The rejection has arrived, too.
+        channel.messageCount(queue); // Once this is answered, the broker has processed the rejection.
         awaitGone(queue, 0);
         assertThat(broker.drain(queue)).isEmpty();
     }
 
-    /** Asks seldom: who asks uses the queue. */
+    /** Polls seldom, because each check counts as a use of the queue. */
     private void awaitUnused(String queue) {
         await().pollInterval(Duration.ofMillis(150)).until(() -> !broker.queueExists(queue));
     }
@@ -138,7 +139,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aQueueExpiresThatNobodyTouchesAfterItsDeclaration() throws Exception {
+    void aQueueThatIsNeverUsedExpires() throws Exception {
         awaitUnused(broker.queue(Map.of("x-expires", 50)));
     }
 

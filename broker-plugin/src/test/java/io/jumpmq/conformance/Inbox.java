@@ -17,7 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A consumer that keeps what it is sent until a test asks for it. */
+/** A consumer that keeps its deliveries until a test asks for them. */
 final class Inbox extends DefaultConsumer {
 
     private final BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
@@ -75,7 +75,7 @@ final class Inbox extends DefaultConsumer {
         return texts;
     }
 
-    /** How many deliveries wait to be asked for. */
+    /** The number of deliveries that the test has not taken yet. */
     int size() {
         return deliveries.size();
     }

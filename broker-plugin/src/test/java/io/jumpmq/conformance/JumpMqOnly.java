@@ -6,11 +6,11 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** A difference from RabbitMQ that is meant; {@code docs/compatibility.md} has the list. */
+/** Marks a test of an intended difference from RabbitMQ. {@code docs/compatibility.md} lists the differences. */
 @Target({ElementType.METHOD, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIf("io.jumpmq.conformance.BrokerUnderTest#isJumpMq")
 @interface JumpMqOnly {
-    /** Why we differ. */
+    /** The reason for the difference. */
     String value();
 }

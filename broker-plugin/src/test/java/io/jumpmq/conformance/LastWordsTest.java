@@ -14,13 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the broker says last is read by a client that has much on its way at that moment, and reads only when it has sent
- * everything: no reset takes the words from it.
+ * A client must be able to read the broker's last frames even if it has much data in flight, and reads only after it
+ * has sent everything. A TCP reset must not discard them.
  */
 class LastWordsTest {
     private static final int TIMES = 50;
 
-    /** More than the broker reads at a time, and than it keeps while it waits for an answer. */
+    /** More than the broker reads at a time, or buffers while it waits for an answer. */
     private static final byte[] BULK = bulk();
 
     private static byte[] bulk() {
@@ -41,12 +41,12 @@ class LastWordsTest {
         return all.toByteArray();
     }
 
-    /** Sends all of it, if the broker lets it, before anything is read. */
+    /** Sends all bytes, if the broker accepts them, before anything is read. */
     private static void send(RawAmqp raw, byte[] bytes) {
         try {
             raw.send(bytes);
         } catch (IOException e) {
-            // It was cut off: what was said has to be there all the same.
+            // The broker has closed the socket, but its last frames must still be readable.
         }
     }
 
@@ -64,7 +64,7 @@ class LastWordsTest {
 
     @Test
     @JumpMqOnly("RabbitMQ resets the connection now and then, or waits first")
-    void closeOk() throws Exception {
+    void theClientReadsCloseOk() throws Exception {
         for (int i = 0; i < TIMES; i++) {
             try (RawAmqp raw = RawAmqp.open()) {
                 send(raw, followedByBulk(connectionClose()));
@@ -77,7 +77,7 @@ class LastWordsTest {
 
     @Test
     @JumpMqOnly("RabbitMQ resets the connection now and then, or waits first")
-    void theReasonOfAFrameError() throws Exception {
+    void theClientReadsTheReasonOfAFrameError() throws Exception {
         byte[] unknown = RawAmqp.frame(99, 0, new byte[8]);
         for (int i = 0; i < TIMES; i++) {
             try (RawAmqp raw = RawAmqp.open()) {
@@ -91,7 +91,7 @@ class LastWordsTest {
 
     @Test
     @JumpMqOnly("RabbitMQ waits three seconds, and resets then")
-    void theHeaderThatAnswersAnotherProtocol() throws Exception {
+    void theClientReadsTheHeaderThatAnswersAnotherProtocol() throws Exception {
         for (int i = 0; i < TIMES; i++) {
             try (RawAmqp raw = RawAmqp.connect()) {
                 send(raw, followedByBulk("GET / HTTP/1.1\r\n".getBytes(US_ASCII)));
@@ -103,7 +103,7 @@ class LastWordsTest {
 
     @Test
     @JumpMqOnly("RabbitMQ waits three seconds, and resets then")
-    void aRefusedLogin() throws Exception {
+    void theClientReadsTheRefusalOfItsLogin() throws Exception {
         for (int i = 0; i < TIMES; i++) {
             try (RawAmqp raw = RawAmqp.connect()) {
                 raw.sendHeader(0, 0, 9, 1);
@@ -116,9 +116,9 @@ class LastWordsTest {
         }
     }
 
-    /** The client sends on and on until it has heard it. */
+    /** The client keeps sending until it has read the close. */
     @Test
-    void theReasonOfAStop() throws Exception {
+    void theClientReadsTheReasonOfAShutdown() throws Exception {
         JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start();
         RawAmqp raw = RawAmqp.over(new Socket(InetAddress.getLoopbackAddress(), broker.port()))
                 .opened(2047, 131_072, 0);

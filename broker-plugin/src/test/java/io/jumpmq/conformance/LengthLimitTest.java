@@ -8,7 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Queues that hold so much and no more. */
+/** Queues with a length limit. */
 class LengthLimitTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -25,7 +25,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void octetsAreCountedToo() throws Exception {
+    void theLimitInBytesApplies() throws Exception {
         String queue = broker.queue(Map.of("x-max-length-bytes", 10));
         broker.publish(queue, "12345", "67890", "abc");
         assertThat(broker.drain(queue)).containsExactly("67890", "abc");
@@ -34,7 +34,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void theTighterBoundCounts() throws Exception {
+    void theTighterLimitApplies() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 3, "x-max-length-bytes", 10));
         broker.publish(queue, "1", "2", "3", "4");
         assertThat(broker.drain(queue)).containsExactly("2", "3", "4");
@@ -43,7 +43,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void whatIsHeldIsNotCounted() throws Exception {
+    void unacknowledgedMessagesDoNotCount() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 1));
         broker.publish(queue, "1");
         Channel channel = broker.anotherChannel();
@@ -54,7 +54,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void whatComesBackToAFullQueueIsDroppedFirst() throws Exception {
+    void aMessageThatIsRequeuedToAFullQueueIsDroppedFirst() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 1));
         broker.publish(queue, "1");
         Channel channel = broker.anotherChannel();
@@ -67,7 +67,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void lengthZeroIsForWhoeverWaits() throws Exception {
+    void aLimitOfZeroDeliversOnlyToAWaitingConsumer() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 0));
         broker.publish(queue, "nobody waits");
         assertThat(broker.drain(queue)).isEmpty();
@@ -77,7 +77,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void aQueueMayRefuseInstead() throws Exception {
+    void rejectPublishRefusesNewMessages() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 2, "x-overflow", "reject-publish"));
         broker.publish(queue, "1", "2", "3");
         assertThat(broker.drain(queue)).containsExactly("1", "2");
@@ -86,7 +86,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void aQueueMayRefuseByOctets() throws Exception {
+    void rejectPublishAppliesToTheLimitInBytes() throws Exception {
         String queue = broker.queue(Map.of("x-max-length-bytes", 5, "x-overflow", "reject-publish"));
         assertThat(publish(queue, "12345")).isTrue();
         assertThat(publish(queue, "6")).isFalse();
@@ -94,7 +94,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void whatIsPushedOutIsDeadLettered() throws Exception {
+    void aDroppedHeadIsDeadLettered() throws Exception {
         String dead = broker.queue();
         String queue = broker.queue(
                 Map.of("x-max-length", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead));
@@ -104,7 +104,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void whatIsRefusedIsDeadLetteredOnlyOnRequest() throws Exception {
+    void aRefusedMessageIsDeadLetteredOnlyWithRejectPublishDlx() throws Exception {
         String dead = broker.queue();
         String keeps = broker.queue(Map.of(
                 "x-max-length",

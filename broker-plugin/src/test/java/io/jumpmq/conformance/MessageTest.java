@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is published comes back as it was, unless it breaks a rule. */
+/** A message is delivered as it was published, unless it is invalid. */
 class MessageTest {
     private static final Date TIME = Date.from(Instant.ofEpochSecond(1_700_000_000));
 
@@ -39,14 +39,14 @@ class MessageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 4_000, 131_064, 131_065, 1_000_000})
-    void bodiesOfAllSizesComeBack(int size) throws Exception {
+    void bodiesOfAllSizesArriveUnchanged(int size) throws Exception {
         byte[] body = new byte[size];
         new Random(size).nextBytes(body);
         assertThat(sent(new AMQP.BasicProperties(), body).getBody()).isEqualTo(body);
     }
 
     @Test
-    void allPropertiesComeBack() throws Exception {
+    void allPropertiesArriveUnchanged() throws Exception {
         AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
                 .contentType("text/plain")
                 .contentEncoding("utf-8")
@@ -67,7 +67,7 @@ class MessageTest {
     }
 
     @Test
-    void noPropertiesComeBackAsNone() throws Exception {
+    void absentPropertiesStayAbsent() throws Exception {
         AMQP.BasicProperties properties = new AMQP.BasicProperties();
         assertThat(sent(properties, new byte[1]).getProps()).hasToString(properties.toString());
     }
@@ -92,14 +92,14 @@ class MessageTest {
 
     @ParameterizedTest
     @MethodSource("values")
-    void headersOfAllTypesComeBack(Object value) throws Exception {
+    void headersOfAllTypesArriveUnchanged(Object value) throws Exception {
         AMQP.BasicProperties properties =
                 new AMQP.BasicProperties.Builder().headers(Map.of("h", value)).build();
         assertThat(sent(properties, new byte[1]).getProps().getHeaders()).containsEntry("h", value);
     }
 
     @Test
-    void textsVoidAndOctetsComeBack() throws Exception {
+    void textVoidAndBinaryHeadersArriveUnchanged() throws Exception {
         Map<String, Object> headers = new HashMap<>();
         headers.put("void", null);
         headers.put("octets", new byte[] {0, -1, 5});
@@ -132,7 +132,7 @@ class MessageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"dead-lettered", "through a quorum queue", "as a direct reply"})
-    void headersThatNothingChangesComeBackOctetForOctet(String way) throws Exception {
+    void untouchedHeadersKeepTheirExactBytes(String way) throws Exception {
         String end = broker.sharedQueue(Map.of());
         String queue = switch (way) {
             case "dead-lettered" ->
@@ -174,7 +174,7 @@ class MessageTest {
     }
 
     @Test
-    void manyHeadersComeBack() throws Exception {
+    void manyHeadersArriveUnchanged() throws Exception {
         Map<String, Object> headers = new HashMap<>();
         for (int i = 0; i < 2_000; i++) {
             headers.put("header-" + i, i);
@@ -186,7 +186,7 @@ class MessageTest {
     }
 
     @Test
-    void exchangeAndKeyComeAlong() throws Exception {
+    void aDeliveryHasItsExchangeAndRoutingKey() throws Exception {
         String key = "é".repeat(127);
         String queue = broker.bound("amq.direct", key);
         broker.channel().basicPublish("amq.direct", key, null, new byte[1]);
@@ -196,14 +196,14 @@ class MessageTest {
     }
 
     @Test
-    void onesOwnNameIsTaken() throws Exception {
+    void thePublishersOwnUserIdIsAccepted() throws Exception {
         AMQP.BasicProperties properties =
                 new AMQP.BasicProperties.Builder().userId("guest").build();
         assertThat(sent(properties, new byte[1]).getProps().getUserId()).isEqualTo("guest");
     }
 
     @Test
-    void anotherUsersNameIsRefused() throws Exception {
+    void anotherUsersIdIsRefused() throws Exception {
         AMQP.BasicProperties properties =
                 new AMQP.BasicProperties.Builder().userId("root").build();
         assertThat(broker.reply(c -> c.basicPublish("", "k", properties, new byte[1])))
@@ -212,20 +212,20 @@ class MessageTest {
     }
 
     @Test
-    void immediateIsNotThere() throws Exception {
+    void immediateIsNotImplemented() throws Exception {
         assertThat(broker.reply(c -> c.basicPublish("", "k", false, true, null, new byte[1])))
                 .isEqualTo("connection 540 NOT_IMPLEMENTED - immediate=true");
     }
 
     @Test
-    void publishingToNoExchangeEndsTheChannel() throws Exception {
+    void publishingToAMissingExchangeClosesTheChannel() throws Exception {
         String exchange = unique("none");
         assertThat(broker.reply(c -> c.basicPublish(exchange, "k", null, new byte[1])))
                 .isEqualTo("channel 404 NOT_FOUND - no exchange '" + exchange + "' in vhost '/'");
     }
 
     @Test
-    void whatCameBeforeAMistakeIsThere() throws Exception {
+    void messagesBeforeAChannelErrorAreEnqueued() throws Exception {
         String queue = broker.queue();
         assertThat(broker.reply(c -> {
                     c.basicPublish("", queue, null, BrokerUnderTest.bytes("before"));

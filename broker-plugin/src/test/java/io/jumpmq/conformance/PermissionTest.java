@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * A user who may configure what has a c in the first word of its name, write what has a w, and read what has an r. On
- * RabbitMQ somebody must make that user first, and name it by {@code -Dbroker.limited.uri}:
+ * The test's user may configure, write or read a resource if the first word of its name contains a c, w or r. On
+ * RabbitMQ, create that user first, and name it with {@code -Dbroker.limited.uri}:
  *
  * <pre>
  * rabbitmqctl add_user limited limited
@@ -65,12 +65,12 @@ class PermissionTest {
         return connection.createChannel();
     }
 
-    /** A queue on which the letters are permitted, c among them. */
+    /** Declares a queue with the permissions of these letters, which must include c. */
     private static String queue(String letters) throws Exception {
         return channel().queueDeclare(unique(letters), false, true, false, null).getQueue();
     }
 
-    /** An exchange on which the letters are permitted, c among them; it goes with its last binding. */
+    /** Declares an auto-delete exchange with the permissions of these letters, which must include c. */
     private static String exchange(String letters) throws Exception {
         String name = unique(letters);
         channel().exchangeDeclare(name, "fanout", false, true, null);
@@ -87,7 +87,7 @@ class PermissionTest {
     }
 
     @Test
-    void whatIsPermittedSucceeds() throws Exception {
+    void permittedOperationsSucceed() throws Exception {
         Channel channel = channel();
         String queue = queue("crw");
         String exchange = exchange("crw");
@@ -100,7 +100,7 @@ class PermissionTest {
     }
 
     @Test
-    void declaringAndDeletingIsConfiguring() throws Exception {
+    void declaringAndDeletingNeedConfigure() throws Exception {
         String name = unique("rw");
         assertThat(reply(channel(), c -> c.queueDeclare(name, false, true, false, null)))
                 .isEqualTo(refused("configure", "queue", name));
@@ -113,13 +113,13 @@ class PermissionTest {
     }
 
     @Test
-    void everybodyMayAskWhetherSomethingIsThere() throws Exception {
+    void aPassiveDeclareNeedsNoConfigurePermission() throws Exception {
         channel().exchangeDeclarePassive("amq.direct");
         channel().queueDeclarePassive(queue("c"));
     }
 
     @Test
-    void publishingIsWritingToTheExchange() throws Exception {
+    void publishingNeedsWriteOnTheExchange() throws Exception {
         String exchange = exchange("cr");
         assertThat(reply(channel(), c -> c.basicPublish(exchange, "k", null, new byte[1])))
                 .isEqualTo(refused("write", "exchange", exchange));
@@ -127,13 +127,13 @@ class PermissionTest {
     }
 
     @Test
-    void theDefaultExchangeHasANameHere() throws Exception {
+    void theDefaultExchangeIsCheckedAsAmqDefault() throws Exception {
         assertThat(reply(channel(), c -> c.basicPublish("", queue("crw"), null, new byte[1])))
                 .isEqualTo(refused("write", "exchange", "amq.default"));
     }
 
     @Test
-    void fetchingConsumingAndPurgingIsReadingTheQueue() throws Exception {
+    void fetchingConsumingAndPurgingNeedReadOnTheQueue() throws Exception {
         String queue = queue("cw");
         assertThat(reply(channel(), c -> c.basicGet(queue, true))).isEqualTo(refused("read", "queue", queue));
         assertThat(reply(channel(), c -> Inbox.of(c, queue))).isEqualTo(refused("read", "queue", queue));
@@ -141,7 +141,7 @@ class PermissionTest {
     }
 
     @Test
-    void bindingIsWritingToTheQueueAndReadingTheExchange() throws Exception {
+    void bindingNeedsWriteOnTheQueueAndReadOnTheExchange() throws Exception {
         String queue = queue("cr");
         String exchange = exchange("crw");
         assertThat(reply(channel(), c -> c.queueBind(queue, exchange, ""))).isEqualTo(refused("write", "queue", queue));
@@ -158,7 +158,7 @@ class PermissionTest {
     }
 
     @Test
-    void bindingExchangesIsWritingToTheOneAndReadingTheOther() throws Exception {
+    void bindingExchangesNeedsWriteOnTheDestinationAndReadOnTheSource() throws Exception {
         String readable = exchange("cr");
         String writable = exchange("cw");
         assertThat(reply(channel(), c -> c.exchangeBind(readable, readable, "")))
@@ -171,7 +171,7 @@ class PermissionTest {
     }
 
     @Test
-    void anAlternateExchangeIsReadingTheOneAndWritingToTheOther() throws Exception {
+    void anAlternateExchangeNeedsReadOnTheExchangeAndWriteOnTheAlternate() throws Exception {
         String name = unique("cr");
         String other = unique("cr");
         assertThat(reply(
@@ -190,7 +190,7 @@ class PermissionTest {
     }
 
     @Test
-    void aDeadLetterExchangeIsReadingTheQueueAndWritingToTheExchange() throws Exception {
+    void aDeadLetterExchangeNeedsReadOnTheQueueAndWriteOnTheExchange() throws Exception {
         String name = unique("cr");
         String other = unique("cr");
         assertThat(reply(
@@ -208,7 +208,7 @@ class PermissionTest {
     }
 
     @Test
-    void anErrorOfPermissionLeavesTheConnectionAlone() throws Exception {
+    void aPermissionErrorLeavesTheConnectionOpen() throws Exception {
         assertThat(reply(channel(), c -> c.queueDelete(unique("rw")))).startsWith("channel 403");
         assertThat(channel().isOpen()).isTrue();
     }

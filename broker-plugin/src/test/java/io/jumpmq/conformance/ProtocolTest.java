@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a well-behaved client never sends. */
+/** Frames that a well-behaved client never sends. */
 class ProtocolTest {
     private static final byte[] OUR_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
     private static final byte[] AMQP_10_SASL_HEADER = {'A', 'M', 'Q', 'P', 3, 1, 0, 0};
@@ -67,7 +67,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aClientOfVersion09IsTaken() throws Exception {
+    void aClientOfVersion09IsAccepted() throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(1, 1, 0, 9);
             raw.expect(CONNECTION_START);
@@ -118,7 +118,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aWrongPasswordIsToldToWhoAsksForIt() throws Exception {
+    void aWrongPasswordIsReportedToAClientWithThatCapability() throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(0, 0, 9, 1);
             raw.expect(CONNECTION_START);
@@ -134,7 +134,7 @@ class ProtocolTest {
         void on(RawAmqp raw) throws IOException;
     }
 
-    /** All at once: RabbitMQ keeps whoever fails to log in waiting for three seconds. */
+    /** The conversations run concurrently, because RabbitMQ delays each failed login by three seconds. */
     private static void expectEnds(Conversation... conversations) throws IOException {
         List<RawAmqp> ended = new ArrayList<>();
         try {
@@ -288,7 +288,7 @@ class ProtocolTest {
     }
 
     @Test
-    void whatFollowsAChannelErrorIsSkippedUntilCloseOk() throws Exception {
+    void framesAfterAChannelErrorAreSkippedUntilCloseOk() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(1, QUEUE_DECLARE, a -> a.u16(0).shortText("amq.no").u8(0).emptyTable());
             raw.send(1, QUEUE_DECLARE, a -> a.u16(0).shortText("").u8(4).emptyTable());
@@ -413,7 +413,7 @@ class ProtocolTest {
     }
 
     @Test
-    void anEmptyBodyFrameIsTaken() throws Exception {
+    void anEmptyBodyFrameIsAccepted() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.sendPublish(1, "q");
             raw.sendContentHeader(1, 60, 2);
@@ -512,7 +512,7 @@ class ProtocolTest {
     }
 
     @Test
-    void stoppingTheFlowIsRefused() throws Exception {
+    void channelFlowFalseIsRefused() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(1, CHANNEL_FLOW, a -> a.u8(0));
             assertThat(raw.connectionClose()).isEqualTo("connection 540 NOT_IMPLEMENTED - active=false (20, 20)");
@@ -520,7 +520,7 @@ class ProtocolTest {
     }
 
     @Test
-    void lettingTheFlowGoOnIsAnswered() throws Exception {
+    void channelFlowTrueIsAnswered() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(1, CHANNEL_FLOW, a -> a.u8(1));
             assertThat(raw.expect(CHANNEL_FLOW_OK).payload()[4]).isEqualTo((byte) 1);

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** How many messages consumers and channels hold before they acknowledge. */
+/** Prefetch limits of consumers and channels. */
 class QosTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -24,7 +24,7 @@ class QosTest {
     }
 
     @Test
-    void prefetchBoundsWhatAConsumerHolds() throws Exception {
+    void prefetchLimitsAConsumersUnacknowledgedDeliveries() throws Exception {
         String queue = queueOf(5);
         Channel channel = broker.anotherChannel();
         channel.basicQos(2);
@@ -38,7 +38,7 @@ class QosTest {
     }
 
     @Test
-    void zeroIsNoBound() throws Exception {
+    void aPrefetchOfZeroIsUnlimited() throws Exception {
         String queue = queueOf(100);
         Channel channel = broker.anotherChannel();
         channel.basicQos(1);
@@ -72,7 +72,7 @@ class QosTest {
     }
 
     @Test
-    void bothBoundsCountTogether() throws Exception {
+    void theConsumersAndTheChannelsLimitsBothApply() throws Exception {
         String queue = queueOf(10);
         Channel channel = broker.anotherChannel();
         channel.basicQos(2, false);
@@ -85,7 +85,7 @@ class QosTest {
     }
 
     @Test
-    void aBoundForConsumersEndsTheChannelsOwn() throws Exception {
+    void settingAConsumerLimitRemovesTheChannelsLimit() throws Exception {
         String queue = queueOf(10);
         Channel channel = broker.anotherChannel();
         channel.basicQos(3, true);
@@ -96,7 +96,7 @@ class QosTest {
     }
 
     @Test
-    void aHigherBoundOfTheChannelLetsMoreThrough() throws Exception {
+    void raisingTheChannelsLimitDeliversMore() throws Exception {
         String queue = queueOf(6);
         Channel channel = broker.anotherChannel();
         channel.basicQos(1, true);
@@ -110,7 +110,7 @@ class QosTest {
     }
 
     @Test
-    void whatACancelledConsumerHoldsCountsForItsChannel() throws Exception {
+    void aCancelledConsumersDeliveriesCountForItsChannel() throws Exception {
         String queue = queueOf(4);
         Channel channel = broker.anotherChannel();
         channel.basicQos(2, true);
@@ -126,7 +126,7 @@ class QosTest {
     }
 
     @Test
-    void consumersThatNeedNotAcknowledgeAreNotBound() throws Exception {
+    void noAckConsumersAreNotLimited() throws Exception {
         String queue = queueOf(10);
         Channel channel = broker.anotherChannel();
         channel.basicQos(1);
@@ -134,7 +134,7 @@ class QosTest {
     }
 
     @Test
-    void aBoundOfTheChannelCountsWhatIsOutstandingAlready() throws Exception {
+    void aNewChannelLimitCountsOutstandingDeliveries() throws Exception {
         String queue = queueOf(10);
         Channel channel = broker.anotherChannel();
         Inbox inbox = Inbox.of(channel, queue);
@@ -151,7 +151,7 @@ class QosTest {
     }
 
     @Test
-    void aBoundOfTheChannelThatComesBackCountsWhatIsOutstanding() throws Exception {
+    void aChannelLimitThatIsSetAgainCountsOutstandingDeliveries() throws Exception {
         String queue = queueOf(5);
         Channel channel = broker.anotherChannel();
         channel.basicQos(5, true);
@@ -169,7 +169,7 @@ class QosTest {
     }
 
     @Test
-    void whatWasFetchedCountsWhenTheBoundOfTheChannelIsSet() throws Exception {
+    void fetchedMessagesCountWhenTheChannelsLimitIsSet() throws Exception {
         String queue = queueOf(6);
         Channel channel = broker.anotherChannel();
         for (int i = 0; i < 3; i++) {
@@ -182,7 +182,7 @@ class QosTest {
     }
 
     @Test
-    void consumersThatNeedNotAcknowledgeWaitWhileTheBoundOfTheChannelIsReached() throws Exception {
+    void noAckConsumersWaitWhileTheChannelsLimitIsReached() throws Exception {
         String bound = queueOf(2);
         Channel channel = broker.anotherChannel();
         channel.basicQos(2, true);
@@ -198,7 +198,7 @@ class QosTest {
     }
 
     @Test
-    void fetchingIsNotBound() throws Exception {
+    void fetchingIsNotLimited() throws Exception {
         String queue = queueOf(3);
         Channel channel = broker.anotherChannel();
         channel.basicQos(1, true);
@@ -209,7 +209,7 @@ class QosTest {
     }
 
     @Test
-    void theFreeConsumerGetsWhatTheBusyOneHasNoRoomFor() throws Exception {
+    void anIdleConsumerGetsTheMessagesThatAFullOneCannotTake() throws Exception {
         String queue = broker.queue();
         Channel busyChannel = broker.anotherChannel();
         busyChannel.basicQos(1);
@@ -222,7 +222,7 @@ class QosTest {
     }
 
     @Test
-    void requeuedMessagesMakeRoom() throws Exception {
+    void aRequeueFreesAPrefetchSlot() throws Exception {
         String queue = queueOf(1);
         Channel channel = broker.anotherChannel();
         channel.basicQos(1);
@@ -234,7 +234,7 @@ class QosTest {
     }
 
     @Test
-    void aBoundInOctetsIsNotThere() throws Exception {
+    void aPrefetchSizeIsNotImplemented() throws Exception {
         assertThat(broker.reply(c -> c.basicQos(1_000, 1, false)))
                 .isEqualTo("connection 540 NOT_IMPLEMENTED - prefetch_size!=0 (1000)");
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a queue may be declared with, and RabbitMQ's words for what it may not. */
+/** The valid arguments of a queue, and RabbitMQ's error texts for invalid ones. */
 class QueueArgumentsTest {
     private static final long HUGE = 315_360_000_001L;
 
@@ -52,7 +52,7 @@ class QueueArgumentsTest {
 
     @ParameterizedTest
     @MethodSource("refused")
-    void argumentsThatMakeNoSenseAreRefused(String name, Object value, String expected) throws Exception {
+    void invalidArgumentsAreRefused(String name, Object value, String expected) throws Exception {
         String queue = unique("q");
         assertThat(broker.reply(c -> c.queueDeclare(queue, false, true, false, Map.of(name, value))))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - invalid arg '" + name + "' for queue '" + queue
@@ -75,7 +75,7 @@ class QueueArgumentsTest {
                 "x-queue-version",
                 "x-queue-type"
             })
-    void nothingIsNoValue(String name) throws Exception {
+    void aVoidArgumentIsRefused(String name) throws Exception {
         Map<String, Object> arguments = Collections.singletonMap(name, null);
         assertThat(broker.reply(c -> c.queueDeclare(unique("q"), false, true, false, arguments)))
                 .startsWith("channel 406 PRECONDITION_FAILED - invalid ")
@@ -91,7 +91,7 @@ class QueueArgumentsTest {
     }
 
     @Test
-    void aDeadLetterExchangeIsAText() throws Exception {
+    void aDeadLetterExchangeMustBeAString() throws Exception {
         String queue = unique("q");
         assertThat(broker.reply(c -> c.queueDeclare(queue, false, true, false, Map.of("x-dead-letter-exchange", 5))))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - invalid type 'signedint' for arg"
@@ -155,7 +155,7 @@ class QueueArgumentsTest {
 
     @ParameterizedTest
     @MethodSource("taken")
-    void argumentsThatMakeSenseAreTaken(String name, Object value) throws Exception {
+    void validArgumentsAreAccepted(String name, Object value) throws Exception {
         String queue = broker.ownQueue(Map.of(name, value));
         broker.channel().queueDeclare(queue, false, true, false, Map.of(name, value));
     }

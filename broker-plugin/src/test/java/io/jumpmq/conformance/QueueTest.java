@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The life of queues: declaring, finding, purging, deleting. */
+/** Declaring, checking, purging and deleting queues. */
 class QueueTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -77,7 +77,7 @@ class QueueTest {
     }
 
     @Test
-    void theServerMakesUpNames() throws Exception {
+    void theServerGeneratesQueueNames() throws Exception {
         Set<String> names = new HashSet<>();
         for (int i = 0; i < 20; i++) {
             String name = broker.channel().queueDeclare().getQueue();
@@ -140,14 +140,14 @@ class QueueTest {
     }
 
     @Test
-    void aQueueIsDeclaredTwiceAlike() throws Exception {
+    void aQueueCanBeRedeclared() throws Exception {
         String queue = broker.newQueueName();
         broker.channel().queueDeclare(queue, true, false, true, Map.of("x-max-length", 5));
         broker.channel().queueDeclare(queue, true, false, true, Map.of("x-max-length", 5L));
     }
 
     @Test
-    void whatIsNotThereIsNotFound() throws Exception {
+    void aMissingQueueIsNotFound() throws Exception {
         String queue = unique("none");
         assertThat(broker.reply(c -> c.queueDeclarePassive(queue))).isEqualTo(notFound(queue));
         assertThat(broker.reply(c -> c.queuePurge(queue))).isEqualTo(notFound(queue));
@@ -156,7 +156,7 @@ class QueueTest {
     }
 
     @Test
-    void deletingWhatIsNotThereSucceeds() throws Exception {
+    void deletingAMissingQueueSucceeds() throws Exception {
         assertThat(broker.channel().queueDelete(unique("none")).getMessageCount())
                 .isZero();
         assertThat(broker.channel().queueDelete(unique("none"), true, true).getMessageCount())
@@ -189,7 +189,7 @@ class QueueTest {
     }
 
     @Test
-    void anotherExclusivenessIsLocked() throws Exception {
+    void redeclaringWithAnotherExclusiveFlagGivesResourceLocked() throws Exception {
         String shared = broker.sharedQueue(Map.of());
         assertThat(redeclare(shared, false, true, false, null)).isEqualTo(locked(shared));
         String exclusive = broker.ownQueue();
@@ -244,7 +244,7 @@ class QueueTest {
     }
 
     @Test
-    void argumentsThatMeanNothingAreIgnoredInComparing() throws Exception {
+    void unknownArgumentsAreIgnoredInARedeclaration() throws Exception {
         String queue = broker.sharedQueue(Map.of("x-mine", 1, "mine", "a"));
         broker.channel().queueDeclare(queue, false, false, false, Map.of("x-mine", 2));
         broker.channel().queueDeclare(queue, false, false, false, null);
@@ -320,7 +320,7 @@ class QueueTest {
     }
 
     @Test
-    void anExclusiveQueueGoesWithItsConnection() throws Exception {
+    void anExclusiveQueueIsDeletedWithItsConnection() throws Exception {
         Connection owner = broker.connect();
         String queue = owner.createChannel()
                 .queueDeclare(unique("q"), true, true, false, null)
@@ -330,7 +330,7 @@ class QueueTest {
     }
 
     @Test
-    void anExclusiveQueueGoesWithALostConnection() throws Exception {
+    void anExclusiveQueueIsDeletedWithALostConnection() throws Exception {
         String queue = unique("q");
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(
@@ -343,7 +343,7 @@ class QueueTest {
     }
 
     @Test
-    void anAutoDeleteQueueGoesWithItsLastConsumer() throws Exception {
+    void anAutoDeleteQueueIsDeletedAfterItsLastConsumer() throws Exception {
         Channel channel = broker.channel();
         String queue = channel.queueDeclare(broker.newQueueName(), false, false, true, null)
                 .getQueue();
@@ -366,7 +366,7 @@ class QueueTest {
     }
 
     @Test
-    void anAutoDeleteQueueGoesWithItsConsumersChannel() throws Exception {
+    void anAutoDeleteQueueIsDeletedWithItsConsumersChannel() throws Exception {
         Channel channel = broker.anotherChannel();
         String queue = channel.queueDeclare(broker.newQueueName(), false, false, true, null)
                 .getQueue();
@@ -376,7 +376,7 @@ class QueueTest {
     }
 
     @Test
-    void anAutoDeleteQueueGoesWithItsConsumersConnection() throws Exception {
+    void anAutoDeleteQueueIsDeletedWithItsConsumersConnection() throws Exception {
         Connection connection = broker.connect();
         Channel channel = connection.createChannel();
         String queue = channel.queueDeclare(broker.newQueueName(), false, false, true, null)
@@ -418,7 +418,7 @@ class QueueTest {
     }
 
     @Test
-    void purgeCountsAndRemovesWhatIsReady() throws Exception {
+    void purgeCountsAndRemovesReadyMessages() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a", "b", "c");
         Channel other = broker.anotherChannel();
@@ -431,7 +431,7 @@ class QueueTest {
     }
 
     @Test
-    void withoutWaitingAQueueIsDeclaredBoundPurgedAndDeletedAllTheSame() throws Exception {
+    void noWaitDeclaresBindsPurgesAndDeletesAQueue() throws Exception {
         Channel channel = broker.channel();
         String queue = broker.newQueueName();
         channel.queueDeclareNoWait(queue, false, false, false, null);
@@ -444,7 +444,7 @@ class QueueTest {
     }
 
     @Test
-    void aDeletedQueueTakesItsMessagesAndBindingsAlong() throws Exception {
+    void deletingAQueueDeletesItsMessagesAndBindings() throws Exception {
         Channel channel = broker.channel();
         String exchange = broker.exchange("direct");
         String queue = broker.bound(exchange, "k");

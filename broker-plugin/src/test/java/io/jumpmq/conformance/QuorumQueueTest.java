@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What is special about quorum queues. */
+/** The rules in which quorum queues differ from classic ones. */
 class QuorumQueueTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -40,7 +40,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void messagesGoThrough() throws Exception {
+    void messagesArePublishedAndDelivered() throws Exception {
         String queue = quorum();
         broker.channel().confirmSelect();
         broker.publish(queue, "1", "2", "3");
@@ -63,7 +63,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void itIsDurableAndShared() throws Exception {
+    void aQuorumQueueMustBeDurableAndNotExclusive() throws Exception {
         String queue = unique("q");
         Map<String, Object> arguments = Map.of("x-queue-type", "quorum");
         String refused =
@@ -77,7 +77,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void whatComesBackIsCounted() throws Exception {
+    void requeuesAreCounted() throws Exception {
         String queue = quorum();
         broker.publish(queue, "m");
         Channel channel = broker.channel();
@@ -91,7 +91,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void whatComesBackTooOftenIsADeadLetter() throws Exception {
+    void aMessageBeyondTheDeliveryLimitIsDeadLettered() throws Exception {
         String dead = broker.queue();
         String queue = quorum("x-delivery-limit", 2, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead);
         broker.publish(queue, "poison");
@@ -105,7 +105,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void aNegativeDeliveryLimitIsNone() throws Exception {
+    void aNegativeDeliveryLimitMeansUnlimited() throws Exception {
         String queue = quorum("x-delivery-limit", -1);
         broker.publish(queue, "m");
         Channel channel = broker.channel();
@@ -131,7 +131,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void aChannelsOwnPrefetchIsNotForIt() throws Exception {
+    void aQuorumQueueRefusesAChannelWidePrefetch() throws Exception {
         String queue = quorum();
         assertThat(broker.reply(c -> {
                     c.basicQos(1, true);

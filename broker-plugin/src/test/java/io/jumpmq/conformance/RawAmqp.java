@@ -15,7 +15,7 @@ import java.net.URI;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A socket and the least of AMQP: for what a well-behaved client cannot be made to send. */
+/** A socket with minimal AMQP support, for frames that a client library cannot be made to send. */
 final class RawAmqp implements AutoCloseable {
     static final int METHOD = 1;
     static final int HEADER = 2;
@@ -58,13 +58,13 @@ final class RawAmqp implements AutoCloseable {
         out = socket.getOutputStream();
     }
 
-    /** A socket on which nothing was said yet. */
+    /** Connects a socket, and sends nothing. */
     static RawAmqp connect() throws IOException {
         URI uri = URI.create(BrokerUnderTest.uri());
         return new RawAmqp(new Socket(uri.getHost(), uri.getPort()));
     }
 
-    /** A socket to any broker. */
+    /** Wraps a socket to any broker. */
     static RawAmqp over(Socket socket) throws IOException {
         return new RawAmqp(socket);
     }
@@ -79,7 +79,7 @@ final class RawAmqp implements AutoCloseable {
         return connect().opened(channelMax, frameMax, heartbeat);
     }
 
-    /** Opens a connection on which nothing was said yet. */
+    /** Runs the handshake on a socket that has sent nothing yet. */
     RawAmqp opened(int channelMax, int frameMax, int heartbeat) throws IOException {
         RawAmqp raw = started(this);
         raw.send(0, CONNECTION_TUNE_OK, a -> a.u16(channelMax).u32(frameMax).u16(heartbeat));
@@ -96,7 +96,7 @@ final class RawAmqp implements AutoCloseable {
         return raw;
     }
 
-    /** Logged in; the broker has proposed its limits. */
+    /** Logs in, and returns once the broker has proposed its limits. */
     static RawAmqp started() throws IOException {
         return started(connect());
     }
@@ -187,14 +187,14 @@ final class RawAmqp implements AutoCloseable {
                 .toBytes();
     }
 
-    /** A frame as it came. */
-    @SuppressWarnings("ArrayRecordComponent") // Nobody compares these.
+    /** A received frame. */
+    @SuppressWarnings("ArrayRecordComponent") // These are never compared.
     record Frame(int type, int channel, byte[] payload) {
         int method() {
             return type == METHOD ? Octets.u32(payload, 0) : -1;
         }
 
-        /** What a close says, and about which method. */
+        /** Describes a close method: its code, its text and the method that caused it. */
         String close() {
             int code = Octets.u16(payload, 4);
             int length = payload[6] & 0xFF;
@@ -225,7 +225,7 @@ final class RawAmqp implements AutoCloseable {
         }
     }
 
-    /** The next frame but heartbeats, which must be this method. */
+    /** Reads the next frame other than a heartbeat, which must be this method. */
     Frame expect(int method) throws IOException {
         Frame frame = read();
         while (frame != null && frame.type() == HEARTBEAT) {
@@ -241,7 +241,7 @@ final class RawAmqp implements AutoCloseable {
         return frame;
     }
 
-    /** What the broker says when it closes the connection; the socket must be closed after our answer. */
+    /** Reads and describes the broker's connection.close. The broker must close the socket after the answer. */
     String connectionClose() throws IOException {
         String close = expect(CONNECTION_CLOSE).close();
         send(0, CONNECTION_CLOSE_OK);
@@ -251,14 +251,14 @@ final class RawAmqp implements AutoCloseable {
         return close;
     }
 
-    /** What the broker says when it closes a channel. */
+    /** Reads and describes the broker's channel.close. */
     String channelClose() throws IOException {
         Frame frame = expect(CHANNEL_CLOSE);
         send(frame.channel(), CHANNEL_CLOSE_OK);
         return frame.close();
     }
 
-    /** The broker closes the socket, whether or not it says why. */
+    /** Expects the broker to close the socket, with or without a reason. */
     void expectEnd() throws IOException {
         Frame frame = read();
         while (frame != null) {
@@ -278,14 +278,14 @@ final class RawAmqp implements AutoCloseable {
         return in.available() > 0;
     }
 
-    /** The broker closes its side in order: an end, no reset. */
+    /** Expects the broker to close its side without a reset. */
     void expectOrderlyEnd() throws IOException {
         if (in.read() >= 0) {
             throw new AssertionError("the broker goes on");
         }
     }
 
-    /** Bytes as they come, until the broker closes the socket. */
+    /** Reads bytes until the broker closes the socket. */
     byte[] readToEnd() throws IOException {
         Octets all = new Octets();
         try {
@@ -293,7 +293,7 @@ final class RawAmqp implements AutoCloseable {
                 all.u8(octet);
             }
         } catch (SocketException e) {
-            // Closed without lingering.
+            // The broker has reset the connection.
         }
         return all.toBytes();
     }

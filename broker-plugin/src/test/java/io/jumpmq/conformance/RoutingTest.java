@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Where messages go. */
+/** Routing through each type of exchange. */
 class RoutingTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -140,7 +140,7 @@ class RoutingTest {
     }
 
     @Test
-    void manyTopicPatternsAreToldApart() throws Exception {
+    void manyTopicPatternsMatchIndependently() throws Exception {
         String exchange = broker.exchange("topic");
         List<String> queues = new ArrayList<>();
         for (String pattern : List.of("a.b.c", "a.*.c", "a.#.b", "a.b.b.c", "#", "#.#", "*", "#.b", "*.*")) {
@@ -174,7 +174,7 @@ class RoutingTest {
     }
 
     @Test
-    void allHeadersMustMatchUnlessToldOtherwise() throws Exception {
+    void allHeadersMustMatchByDefault() throws Exception {
         Map<String, Object> both = Map.of("a", 1, "b", "x");
         assertThat(matches(both, Map.of("a", 1, "b", "x"))).isTrue();
         assertThat(matches(both, Map.of("a", 1, "b", "x", "c", 3))).isTrue();
@@ -202,7 +202,7 @@ class RoutingTest {
     }
 
     @Test
-    void aBindingWithoutHeadersTakesAllOrNothing() throws Exception {
+    void aBindingWithoutHeadersMatchesEverythingOrNothingByItsMode() throws Exception {
         assertThat(matches(Map.of(), null)).isTrue();
         assertThat(matches(Map.of(), Map.of("a", 1))).isTrue();
         assertThat(matches(Map.of("x-match", "all"), Map.of("a", 1))).isTrue();
@@ -259,7 +259,7 @@ class RoutingTest {
     }
 
     @Test
-    void bindingsWithOtherArgumentsAreOthers() throws Exception {
+    void bindingsWithDifferentArgumentsAreDistinct() throws Exception {
         String exchange = broker.exchange("headers");
         String queue = boundByHeaders(exchange, Map.of("a", 1));
         broker.channel().queueBind(queue, exchange, "", Map.of("a", 2));
@@ -282,7 +282,7 @@ class RoutingTest {
     }
 
     @Test
-    void unbindingWhatIsNotBoundSucceeds() throws Exception {
+    void unbindingAMissingBindingSucceeds() throws Exception {
         String exchange = broker.exchange("direct");
         String queue = broker.bound(exchange, "k");
         broker.channel().queueUnbind(queue, exchange, "other");
@@ -292,7 +292,7 @@ class RoutingTest {
     }
 
     @Test
-    void unbindingFromNowhereSucceeds() throws Exception {
+    void unbindingFromAMissingExchangeSucceeds() throws Exception {
         String queue = broker.queue();
         broker.channel().queueUnbind(queue, unique("none"), "k");
         broker.channel().queueUnbind(unique("none"), "amq.direct", "k");
@@ -321,7 +321,7 @@ class RoutingTest {
     }
 
     @Test
-    void theFirstExchangeAndItsKeyAreWhatTheConsumerSees() throws Exception {
+    void theConsumerSeesTheFirstExchangeAndItsKey() throws Exception {
         String source = broker.exchange("topic");
         String end = broker.exchange("fanout");
         broker.channel().exchangeBind(end, source, "#");
@@ -333,7 +333,7 @@ class RoutingTest {
     }
 
     @Test
-    void circlesOfExchangesEnd() throws Exception {
+    void routingEndsInACycleOfExchanges() throws Exception {
         String one = broker.exchange("fanout");
         String two = broker.exchange("fanout");
         broker.channel().exchangeBind(two, one, "");
@@ -371,7 +371,7 @@ class RoutingTest {
     }
 
     @Test
-    void withoutWaitingExchangesAreBoundAllTheSame() throws Exception {
+    void noWaitBindsExchanges() throws Exception {
         String source = broker.exchange("fanout");
         String end = broker.exchange("fanout");
         String queue = broker.bound(end, "");
@@ -381,7 +381,7 @@ class RoutingTest {
     }
 
     @Test
-    void anAlternateExchangeCatchesWhatIsNotRouted() throws Exception {
+    void anAlternateExchangeGetsUnroutableMessages() throws Exception {
         String alternate = broker.exchange("fanout");
         String main = broker.exchange("direct", Map.of("alternate-exchange", alternate));
         List<String> queues = List.of(broker.bound(main, "k"), broker.bound(alternate, ""));
@@ -403,7 +403,7 @@ class RoutingTest {
     }
 
     @Test
-    void alternateExchangesFollowEachOther() throws Exception {
+    void alternateExchangesCanBeChained() throws Exception {
         String last = broker.exchange("fanout");
         String second = broker.exchange("direct", Map.of("alternate-exchange", last));
         String first = broker.exchange("direct", Map.of("alternate-exchange", second));
@@ -414,7 +414,7 @@ class RoutingTest {
     }
 
     @Test
-    void alternateExchangesInACircleEnd() throws Exception {
+    void routingEndsInACycleOfAlternateExchanges() throws Exception {
         String two = broker.newExchangeName();
         String one = broker.exchange("direct", Map.of("alternate-exchange", two));
         broker.channel().exchangeDeclare(two, "direct", false, false, Map.of("alternate-exchange", one));
@@ -424,7 +424,7 @@ class RoutingTest {
     }
 
     @Test
-    void anAlternateExchangeThatIsNotThereLosesTheMessage() throws Exception {
+    void aMessageForAMissingAlternateExchangeIsUnroutable() throws Exception {
         String main = broker.exchange("direct", Map.of("alternate-exchange", unique("none")));
         publish(main, "k");
         assertThat(broker.channel().isOpen()).isTrue();
@@ -432,7 +432,7 @@ class RoutingTest {
     }
 
     @Test
-    void whatAnAlternateExchangeRoutesIsNotReturned() throws Exception {
+    void aMessageThatAnAlternateExchangeRoutesIsNotReturned() throws Exception {
         String alternate = broker.exchange("fanout");
         broker.bound(alternate, "");
         String main = broker.exchange("direct", Map.of("alternate-exchange", alternate));
@@ -477,7 +477,7 @@ class RoutingTest {
     }
 
     @Test
-    void blindCopiesStaySecret() throws Exception {
+    void theBccHeaderIsRemoved() throws Exception {
         List<String> queues = List.of(broker.queue(), broker.queue());
         broker.channel().basicPublish("", queues.get(0), copies("BCC", List.of(queues.get(1))), bytes("copy"));
         for (String queue : queues) {
@@ -520,7 +520,7 @@ class RoutingTest {
     }
 
     @Test
-    void whatIsNoTextInCcIsRefusedOrSkipped() throws Exception {
+    void aCcEntryThatIsNotAStringIsRefusedOrSkipped() throws Exception {
         String queue = broker.queue();
         String other = broker.queue();
         broker.channel().basicPublish("", queue, copies("CC", Arrays.asList(5, other)), bytes("m"));

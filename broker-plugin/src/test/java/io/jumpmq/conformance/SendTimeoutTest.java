@@ -23,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A client that reads nothing any more is closed, however alive it says to be, and what it held goes to others. */
+/**
+ * A client that stops reading is disconnected even if it sends heartbeats, and its deliveries go to other consumers.
+ */
 class SendTimeoutTest {
     private static final int BASIC_CONSUME = RawAmqp.method(60, 20);
     private static final int BASIC_CONSUME_OK = RawAmqp.method(60, 21);
@@ -57,7 +59,7 @@ class SendTimeoutTest {
     }
 
     @Test
-    void aClientThatReadsNothingIsClosedAndItsMessagesGoOn() throws Exception {
+    void aClientThatStopsReadingIsClosedAndItsMessagesAreRedelivered() throws Exception {
         try (JumpMq broker = JumpMq.builder()
                         .host("127.0.0.1")
                         .port(0)

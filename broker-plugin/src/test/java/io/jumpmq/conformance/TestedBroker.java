@@ -11,15 +11,16 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What suites test instead of a broker that they start themselves: a RabbitMQ, with {@code -Dbroker.uri=amqp://…} and {@code -Dmanagement.uri=http://…}, or a
- * cluster of JumpMQ, with {@code -Dbroker.nodes=3}. There, each connection goes to the next node.
+ * The broker that suites test instead of one that they start themselves: a RabbitMQ, with {@code -Dbroker.uri=amqp://…}
+ * and {@code -Dmanagement.uri=http://…}, or a JumpMQ cluster, with {@code -Dbroker.nodes=3}. In a cluster, each
+ * connection goes to the next node.
  */
 public final class TestedBroker {
     private static final boolean IS_RABBITMQ =
             System.getProperty("broker.uri") != null || System.getProperty("management.uri") != null;
     static final int NODES = Integer.getInteger("broker.nodes", 1);
 
-    /** Stopped with the process. */
+    /** The shared cluster, which stops with the process. */
     private static final class Cluster {
         static final List<JumpMq> NODES = start();
         private static final AtomicInteger LAST = new AtomicInteger();
@@ -43,7 +44,7 @@ public final class TestedBroker {
 
     private TestedBroker() {}
 
-    /** Whether there is one. */
+    /** Whether a system property names such a broker. */
     public static boolean isGiven() {
         return isRabbitMq() || isCluster();
     }
@@ -67,12 +68,12 @@ public final class TestedBroker {
         return NODES > 1;
     }
 
-    /** For a connection. */
+    /** The AMQP URI for the next connection. */
     public static String uri() {
         return isCluster() ? Cluster.next().uri() : Objects.requireNonNull(System.getProperty("broker.uri"));
     }
 
-    /** Of its HTTP API. */
+    /** The URI of its HTTP API. */
     public static String managementUri() {
         return isCluster()
                 ? "http://127.0.0.1:" + Cluster.next().managementPort()

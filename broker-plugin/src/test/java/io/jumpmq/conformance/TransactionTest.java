@@ -17,7 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a channel publishes and settles in a transaction counts when it commits. */
+/** A transaction's publishes and settlements take effect when it commits. */
 class TransactionTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -33,7 +33,7 @@ class TransactionTest {
     }
 
     @Test
-    void publishedMessagesAreThereAfterTheCommit() throws Exception {
+    void publishedMessagesArriveAfterTheCommit() throws Exception {
         String queue = broker.queue();
         Channel channel = transactional();
         publish(channel, queue, "1");
@@ -44,12 +44,13 @@ class TransactionTest {
     }
 
     @Test
-    void whereAMessageGoesIsFoundWhenItIsPublished() throws Exception {
+    void aMessageIsRoutedWhenItIsPublished() throws Exception {
         String exchange = broker.exchange("fanout");
         String queue = broker.bound(exchange, "");
         Channel channel = transactional();
         channel.basicPublish(exchange, "", null, bytes("1"));
-        assertThat(channel.messageCount(queue)).isZero(); // The broker has it by now.
+        assertThat(channel.messageCount(queue))
+                .isZero(); // Once this is answered, the broker has processed the publish.
         broker.channel().exchangeDelete(exchange);
         channel.txCommit();
         assertThat(broker.drain(queue, 1)).containsExactly("1");
@@ -74,14 +75,14 @@ class TransactionTest {
     }
 
     @Test
-    void aMissingExchangeIsMissedWhenSomethingIsPublishedToIt() throws Exception {
+    void aMissingExchangeIsReportedAtThePublish() throws Exception {
         Channel channel = transactional();
         assertThat(reply(channel, asked -> asked.basicPublish("none", "", null, bytes("1"))))
                 .isEqualTo("channel 404 NOT_FOUND - no exchange 'none' in vhost '/'");
     }
 
     @Test
-    void publishedMessagesOfARollbackAreNot() throws Exception {
+    void aRollbackDiscardsPublishedMessages() throws Exception {
         String queue = broker.queue();
         Channel channel = transactional();
         publish(channel, queue, "1");
@@ -101,7 +102,7 @@ class TransactionTest {
     }
 
     @Test
-    void acknowledgementsCountAfterTheCommit() throws Exception {
+    void acknowledgementsTakeEffectAtTheCommit() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1", "2");
         Channel channel = transactional();
@@ -139,7 +140,7 @@ class TransactionTest {
     }
 
     @Test
-    void requeuingCountsAfterTheCommit() throws Exception {
+    void requeuesTakeEffectAtTheCommit() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1", "2", "3");
         Channel channel = transactional();
@@ -152,7 +153,7 @@ class TransactionTest {
     }
 
     @Test
-    void refusalsCountAfterTheCommit() throws Exception {
+    void rejectionsTakeEffectAtTheCommit() throws Exception {
         String dead = broker.queue();
         String queue = broker.queue(Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead));
         broker.publish(queue, "1", "2");
@@ -166,7 +167,7 @@ class TransactionTest {
     }
 
     @Test
-    void aTagIsKnownOnlyOnceInATransactionToo() throws Exception {
+    void aTagCanBeSettledOnlyOnceInATransaction() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1");
         Channel channel = transactional();
@@ -193,7 +194,7 @@ class TransactionTest {
     }
 
     @Test
-    void prefetchedRoomIsFreeAfterTheCommit() throws Exception {
+    void prefetchSlotsAreFreedAtTheCommit() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1", "2");
         broker.awaitReady(queue, 2);
@@ -209,7 +210,7 @@ class TransactionTest {
     }
 
     @Test
-    void whatNeedsNoAcknowledgementIsTakenAtOnce() throws Exception {
+    void aNoAckGetTakesEffectAtOnce() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1");
         Channel channel = transactional();
@@ -272,15 +273,15 @@ class TransactionTest {
     }
 
     @Test
-    void withoutATransactionThereIsNothingToEnd() throws Exception {
+    void commitAndRollbackWithoutATransactionAreRefused() throws Exception {
         String expected = "channel 406 PRECONDITION_FAILED - channel is not transactional";
         assertThat(broker.reply(Channel::txCommit)).isEqualTo(expected);
         assertThat(broker.reply(Channel::txRollback)).isEqualTo(expected);
     }
 
-    /** It is found before the commit, and leaves the connection's other channels at work. */
+    /** The error comes before the commit, and the connection's other channels keep working. */
     @Test
-    void aMessageThatNobodyCanRouteIsRefusedWhenItIsPublished() throws Exception {
+    void aMessageWithInvalidRoutingHeadersIsRefusedWhenItIsPublished() throws Exception {
         String queue = broker.queue();
         Channel channel = transactional();
         Channel other = channel.getConnection().createChannel();

@@ -30,15 +30,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * End to end: what RabbitMQ's client publishes lies where the ring says, message for message, and evenly.
+ * End to end: every message that RabbitMQ's client publishes is in the queue that the ring predicts, and the
+ * distribution is uniform.
  *
- * <p>Each case publishes n = 150,000 messages with different keys to eight queues of weights 1, 1, 2, 2, 3, 3, 6 and 6. The
- * hypothesis is that a key falls to each queue with the probability that its weight has in their sum. Pearson's chi-squared
- * test with 7 degrees of freedom rejects it at a level of α = 0.01 shared by the six cases (Bonferroni: 0.0016 each). Keys
- * and hashes are fixed, so the outcome is, too.
+ * <p>Each case publishes n = 150,000 messages with different keys to eight queues of weights 1, 1, 2, 2, 3, 3, 6 and 6.
+ * The hypothesis is that a key goes to each queue with a probability equal to its share of the weights. Pearson's
+ * chi-squared test with 7 degrees of freedom rejects it at a level of α = 0.01 shared by the six cases (Bonferroni:
+ * 0.0016 each). Keys and hashes are fixed, so the outcome is fixed too.
  */
 class UniformityTest {
-    /** In a cluster, that the counts are those predicted is what matters. */
+    /** A cluster gets fewer messages, because there the test only needs to show that the counts are as predicted. */
     private static final int MESSAGES = TestedBroker.isCluster() ? 15_000 : 150_000;
 
     private static final int[] WEIGHTS = {1, 1, 2, 2, 3, 3, 6, 6};
@@ -95,7 +96,7 @@ class UniformityTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
-    @SuppressWarnings("JavaUtilDate") // That is what the client takes.
+    @SuppressWarnings("JavaUtilDate") // The client's API takes only a Date.
     @Tag("slow")
     void byTimestamp() throws Exception {
         spreadEvenly(
@@ -129,7 +130,7 @@ class UniformityTest {
         }
     }
 
-    /** Publishes a message, in whichever way. */
+    /** Publishes a message over either protocol. */
     private interface Publishing {
         void publish(String exchange, String key) throws Exception;
     }

@@ -19,26 +19,29 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Clients of AMQP 1.0 that publish to the ring "hash" and consume, until they are closed or the broker is gone. */
+/** AMQP 1.0 clients that publish to the ring "hash" and consume, until they are closed or the broker dies. */
 final class Amqp10Load {
     private static final long PATIENCE_SECONDS = 60;
     private static final int MAX_OPEN = 200;
 
-    /** A broker that was killed does not say goodbye. */
+    /** This is short, because a killed broker never answers a close. */
     private static final int CLOSE_MILLIS = 500;
 
     private static final long PAUSE_NANOS = 50_000;
 
-    /** How often a thread that waits looks whether it is to end: the client does not wake it when the broker is killed. */
+    /**
+     * How often a waiting thread checks whether it must stop, because the client does not wake it when the broker is
+     * killed.
+     */
     private static final int LOOK_MILLIS = 50;
 
-    /** Whoever knows what was published, and what came. Any thread. */
+    /** Records what was published and delivered. Any thread may call it. */
     interface Ledger {
         void published(String name);
 
         void accepted(String name);
 
-        /** May accept it, in this call. */
+        /** Records a delivery, and may accept it within this call. */
         void delivered(String name, String queue, String exchange, String key, Acceptance acceptance)
                 throws ClientException;
     }
@@ -54,7 +57,7 @@ final class Amqp10Load {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean closed;
 
-    /** Connected, and ready to publish. */
+    /** Connects, and prepares to publish. */
     Amqp10Load(int port, Ledger ledger) throws Exception {
         this.ledger = ledger;
         connection = client.connect(
@@ -74,7 +77,7 @@ final class Amqp10Load {
                     try {
                         work.run();
                     } catch (ClientException | IllegalStateException e) {
-                        // The broker has gone, or all is closed.
+                        // The broker has died, or the clients were closed.
                     }
                 },
                 name);
@@ -116,7 +119,7 @@ final class Amqp10Load {
 
     private record Sent(String name, Tracker tracker) {}
 
-    /** Tells what the broker has accepted; how many are still open. */
+    /** Reports the messages that the broker has accepted, and returns how many are still unanswered. */
     private int settle(ArrayDeque<Sent> open) {
         open.removeIf(sent -> {
             if (!sent.tracker.remoteSettled()) {
@@ -155,7 +158,7 @@ final class Amqp10Load {
         });
     }
 
-    /** What was accepted before has reached the broker then, if it is still there. */
+    /** After this, all earlier acceptances have reached the broker, if it is still running. */
     void close() throws InterruptedException {
         closed = true;
         client.close();

@@ -47,14 +47,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker process under load is killed at a random moment ({@code kill -9}), started again on the same directory, and what it
- * has is compared with a ledger that its clients kept: nothing confirmed is missing unless it was acknowledged, nothing is
- * made up, the order of each publisher holds in each queue, what comes twice is marked, a key stays with its queue, and after
- * a stop in order, be it under load, nothing comes back whose acknowledgement was followed by an answered request. Clients of
- * AMQP 1.0 publish and consume beside those of 0-9-1.
+ * Kills a broker process under load at a random moment ({@code kill -9}), restarts it on the same directory, and
+ * compares its messages with a ledger that its clients have kept:
  *
- * <p>{@code -Dcrash.rounds=…} and {@code -Dcrash.seed=…} for more, and for others; {@code -Dcrash.stops=true} for stops
- * under load instead of kills.
+ * <ul>
+ * <li>No confirmed message is missing unless it was acknowledged, and no message is invented.
+ * <li>Each publisher's order holds in each queue, and a key stays with its queue.
+ * <li>A message that arrives twice is marked as redelivered.
+ * <li>After an orderly stop, even under load, no message returns whose acknowledgement was followed by an answered
+ *     request.
+ * </ul>
+ *
+ * <p>Clients of both protocols publish and consume. {@code -Dcrash.rounds=…} and {@code -Dcrash.seed=…} choose more or
+ * other rounds, and {@code -Dcrash.stops=true} replaces the kills with stops under load.
  */
 @Tag("sweep")
 class CrashIT {
@@ -67,7 +72,7 @@ class CrashIT {
     private static final int FEW_UNCONFIRMED = 4;
     private static final long PAUSE_NANOS = 50_000;
 
-    /** For each publisher of each round, so that a name tells one message. */
+    /** The range of message numbers for each publisher of each round, so that names are unique. */
     private static final int NUMBERS = 100_000;
 
     private static final List<String> EXCHANGES = List.of("hash", "direct");
@@ -82,7 +87,7 @@ class CrashIT {
     private enum End {
         KILL,
         STOP,
-        /** While clients publish and acknowledge. */
+        /** An orderly stop while clients publish and acknowledge. */
         STOP_UNDER_LOAD
     }
 
@@ -92,17 +97,19 @@ class CrashIT {
         /** An acknowledgement may have been sent. */
         volatile boolean acknowledged;
 
-        /** It was sent, and what was asked for after it on the same channel was answered. */
+        /** The acknowledgement was sent, and a later request on the same channel was answered. */
         volatile boolean settled;
 
         volatile boolean delivered;
         volatile @Nullable String queue;
     }
 
-    /** Of this round; threads of the round before may still write to theirs. */
+    /** The ledger of this round. Threads of the previous round may still write to their own. */
     private volatile Map<String, Known> ledger = new ConcurrentHashMap<>();
 
-    /** Of the round before: its messages were fetched, which is written lazily, so a kill may bring them back. */
+    /**
+     * The messages that were fetched after the previous round. That is written lazily, so a kill may bring them back.
+     */
     private volatile Map<String, Known> fetched = Map.of();
 
     private final Map<String, String> queueOfKey = new ConcurrentHashMap<>();
@@ -110,7 +117,7 @@ class CrashIT {
     private final AtomicInteger accepted = new AtomicInteger();
     private int nextNumber;
 
-    /** Acknowledgements after which something is asked for. */
+    /** After this many acknowledgements, a consumer sends a request and waits for its answer. */
     private static final int SETTLED_AT_ONCE = 10;
 
     private final Object acknowledging = new Object();
@@ -152,7 +159,9 @@ class CrashIT {
         assertThat(accepted).as("those over AMQP 1.0").hasPositiveValue();
     }
 
-    /** Consumers keep up for long enough that the disk is spared, and then leave some messages alone. */
+    /**
+     * Consumers keep up for long enough that write-behind skips the disk, and then leave some messages unacknowledged.
+     */
     @Test
     void nothingConfirmedIsLostWhileMessagesAreHeldBackFromTheDisk() throws Exception {
         int rounds = Math.max(1, ROUNDS / 12);
@@ -215,7 +224,10 @@ class CrashIT {
         publisher.join();
     }
 
-    /** Of the messages in all segments; one round does not fill one, so none of its own is gone. */
+    /**
+     * The names of the messages in all segments. One round does not fill a segment, so none of its messages was
+     * compacted away.
+     */
     private Set<String> writtenNames() throws IOException {
         Set<String> names = new LinkedHashSet<>();
         try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder.resolve("data/messages"), "*.log")) {
@@ -284,7 +296,7 @@ class CrashIT {
             factory.setExceptionHandler(new com.rabbitmq.client.impl.StrictExceptionHandler() {
                 @Override
                 public void handleUnexpectedConnectionDriverException(Connection connection, Throwable exception) {
-                    // It is killed: that is what this is about.
+                    // Connection errors are expected, since the test kills the broker.
                 }
 
                 @Override
@@ -332,7 +344,7 @@ class CrashIT {
         }
     }
 
-    /** Publishers with confirms and consumers, for a while. */
+    /** Runs publishers with confirms and consumers for a while, and then ends the broker. */
     private void load(Broker broker, End end) throws Exception {
         enough = false;
         Connection connection = broker.connect();
@@ -366,7 +378,7 @@ class CrashIT {
         }
         if (end == End.STOP) {
             synchronized (acknowledging) {
-                enough = true; // What is sent after a connection's close does not count.
+                enough = true; // The broker ignores frames that are sent after a connection's close.
             }
             consuming.close();
             connection.close();
@@ -380,7 +392,7 @@ class CrashIT {
         }
     }
 
-    /** What clients of AMQP 1.0 tell, by the rules of the others. */
+    /** Records the events of the AMQP 1.0 clients in the same ledger. */
     private final class OthersLedger implements Amqp10Load.Ledger {
         private final Map<String, Known> mine = ledger;
         private int count;
@@ -432,7 +444,7 @@ class CrashIT {
             int i = 0;
             while (i < NUMBERS && System.nanoTime() < until && channel.isOpen()) {
                 if (open.size() > unconfirmed) {
-                    LockSupport.parkNanos(PAUSE_NANOS); // The broker needs the core more.
+                    LockSupport.parkNanos(PAUSE_NANOS); // This leaves the CPU to the broker.
                     continue;
                 }
                 String name = exchange + ":" + (first + i);
@@ -447,7 +459,7 @@ class CrashIT {
             }
             channel.waitForConfirms(1);
         } catch (IOException | ShutdownSignalException | java.util.concurrent.TimeoutException e) {
-            // The broker has gone, or what is not confirmed by now stays so.
+            // The broker has died, or the remaining messages will not be confirmed.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -488,7 +500,8 @@ class CrashIT {
                 if (++count % 10 < 7) {
                     synchronized (acknowledging) {
                         if (mine == ledger && !enough) {
-                            // Before it is sent: the broker may have it though this call fails.
+                            // This is recorded first, because the broker may receive the acknowledgement although the
+                            // call fails.
                             message.acknowledged = true;
                             channel.basicAck(envelope.getDeliveryTag(), false);
                             unanswered.add(message);
@@ -540,7 +553,7 @@ class CrashIT {
         return all;
     }
 
-    /** Takes everything and compares; how many came that had been delivered before. */
+    /** Fetches all messages and compares them with the ledger. Returns how many had been delivered before. */
     private int drain(Broker broker, boolean afterOrder, String what) throws Exception {
         Map<String, Known> mine = ledger;
         Set<String> found = new LinkedHashSet<>();

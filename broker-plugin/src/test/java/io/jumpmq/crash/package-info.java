@@ -1,4 +1,4 @@
-/** A server that is killed under load, and what its clients find afterwards. */
+/** Tests that kill a server under load, and check what its clients find afterwards. */
 @NullMarked
 package io.jumpmq.crash;
 

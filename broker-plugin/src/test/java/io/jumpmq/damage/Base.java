@@ -16,11 +16,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * An undamaged directory as a broker process left it, and what it holds.
+ * An undamaged data directory as a broker process left it, and its contents.
  *
- * @param directory never opened by a broker: copies are
+ * @param directory brokers open only copies of it
  * @param whole what a broker serves from it
- * @param states which topologies a broker may serve that lost what nobody was told of, the oldest first; the last is that of {@code whole}
+ * @param states the topologies that a broker may serve after it has lost only unanswered changes, the oldest first; the
+ *     last is that of {@code whole}
  * @param owed the messages that had been confirmed when the process ended
  * @param log the records of its messages
  */
@@ -29,7 +30,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
     private static final int TRIES = 100;
     private static final int MAX_PUBLISHED = 1500;
 
-    /** Processes one after the other on the same directory; each leaves a base. */
+    /** Runs several processes in turn on the same directory, and keeps a base from each. */
     static List<Base> make(Path folder, int count, SplittableRandom random) throws Exception {
         List<Base> bases = new ArrayList<>();
         Path living = folder.resolve("living");
@@ -67,7 +68,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
                         broker.kill();
                     }
                 }
-                owed.removeAll(ledger.settled()); // What was acknowledged while it was ended.
+                owed.removeAll(ledger.settled()); // These were acknowledged while the process was ending.
                 faults = workload.faults();
             }
             assertThat(faults).as("what clients of an undamaged broker met").isEmpty();
@@ -118,14 +119,14 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         return new Base(directory, whole, states, owed, log);
     }
 
-    /** Of rings that nobody asked for the digest is not known. */
+    /** The digest of a ring is known only if a client has asked for it. */
     static boolean isSame(Ledger.State expected, Ledger.State found) {
         return expected.topology().equals(found.topology())
                 && expected.rings().entrySet().stream()
                         .allMatch(ring -> ring.getValue().equals(found.rings().get(ring.getKey())));
     }
 
-    /** Whether a broker with this topology forgot nothing that anybody was told of. */
+    /** Whether a broker with this topology has kept every change that it had answered. */
     boolean allows(Contents contents) throws IOException {
         Ledger.State found = stateOf(contents);
         return states.stream().anyMatch(state -> isSame(state, found));
@@ -155,7 +156,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         }
     }
 
-    /** Of one that a broker uses: as it was at one moment. */
+    /** Copies a directory that a broker is using, as it was at one moment. */
     static void copyAtRest(Path from, Path to) throws IOException {
         for (int i = 0; i < TRIES; i++) {
             try {
@@ -164,7 +165,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
                     return;
                 }
             } catch (NoSuchFileException e) {
-                // It was finished, or given up, in this moment.
+                // The broker has just renamed or deleted this file.
             }
             delete(to);
         }

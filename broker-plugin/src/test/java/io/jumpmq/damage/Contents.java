@@ -23,14 +23,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Everything that a broker has, read through its front doors and left there.
+ * Everything that a broker serves, read through AMQP and HTTP without consuming it.
  *
  * @param queues the names of the messages of each queue, in order
  * @param topology one line for each virtual host, user, permission, policy, exchange, queue and binding, as exported
  * @param rings the digest of each ring
- * @param setAside what is reported as such: queue and position, as {@link Place} writes them
+ * @param setAside the messages that are reported as damaged, each as queue and position
  * @param healthy whether the check for damaged messages passes
- * @param faults what no broker may do whatever happened: altered bodies, messages twice, queues that do not go on
+ * @param faults violations that no damage excuses: altered bodies, duplicates, and queues that stop
  */
 record Contents(
         Map<String, List<String>> queues,
@@ -44,7 +44,7 @@ record Contents(
     private static final List<String> KINDS =
             List.of("vhosts", "users", "permissions", "policies", "exchanges", "queues", "bindings");
 
-    /** A disk that others use, too, may keep a flush waiting for long; who waits for ever is found all the same. */
+    /** A shared disk may delay a flush for long, but a real hang still exceeds this. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
     private static final long STOPPED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -90,7 +90,7 @@ record Contents(
         }
     }
 
-    /** An object's keys come in any order. */
+    /** Sorts an object's keys, which come in any order. */
     private static String sorted(JsonNode one) {
         try {
             return SORTING.writeValueAsString(SORTING.treeToValue(one, Object.class));
@@ -114,7 +114,7 @@ record Contents(
         return all;
     }
 
-    /** Takes all messages of all queues at once, and lets them go back. */
+    /** Consumes all messages of all queues at once, and then requeues them. */
     private static final class Reading {
         private final List<String> faults;
         private final Map<String, ConcurrentLinkedQueue<String>> taken = new ConcurrentHashMap<>();
@@ -183,7 +183,7 @@ record Contents(
             }
         }
 
-        /** Queues that deliver nothing behind a damaged message, since that is what was set. */
+        /** The queues that deliver nothing behind a damaged message, because of {@code on_damage = stop}. */
         private static List<String> stopped(ServedBroker broker) throws Exception {
             List<String> names = new ArrayList<>();
             for (JsonNode queue : broker.get("queues").json()) {

@@ -13,13 +13,13 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * One thing that happens to a directory.
+ * One piece of damage to a directory.
  *
  * @param file relative to the data directory
  * @param from the first byte that changes
- * @param to behind the last that does; the same as {@code from} where nothing changes, since it was so before
- * @param bit of the byte, for a flipped one
- * @param source where bytes come from that are written to a wrong place
+ * @param to the byte after the last that changes; equal to {@code from} if the bytes already had the new values
+ * @param bit the bit that is flipped
+ * @param source the offset of the bytes that are written to the wrong place
  */
 record Damage(String file, Kind kind, long from, long to, int bit, long source) {
     enum Kind {
@@ -78,7 +78,7 @@ record Damage(String file, Kind kind, long from, long to, int bit, long source) 
         return changing(bytes, other, start, end, name, Kind.MISPLACE, source);
     }
 
-    /** Mostly where something is written: a file may end in megabytes of zeros. */
+    /** Chooses an offset, mostly within the data, because a file may end in megabytes of zeros. */
     private static int place(byte[] bytes, SplittableRandom random) {
         int used = bytes.length;
         while (used > 1 && bytes[used - 1] == 0) {
@@ -104,7 +104,7 @@ record Damage(String file, Kind kind, long from, long to, int bit, long source) 
         return new Damage(file, kind, from + first, last, 0, source + first);
     }
 
-    /** Whether there is any: zeros that are zeroed stay as they were. */
+    /** Whether the damage has no effect, as when zeros are zeroed. */
     boolean changesNothing() {
         return (kind == Kind.ZERO || kind == Kind.MISPLACE) && from == to;
     }

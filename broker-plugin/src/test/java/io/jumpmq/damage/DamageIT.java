@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Directories that {@code kill -9} left are damaged in one place each and served: whatever happens to them is refused with its
- * place, served whole, or set aside and reported, as {@code docs/store-recovery.md} promises, and {@code jumpmq store check} tells
- * before which.
+ * Damages directories that {@code kill -9} has left, each in one place, and starts a broker on them. As {@code
+ * docs/store-recovery.md} promises, the broker must refuse the directory and name the place, or serve it whole, or
+ * quarantine and report the damaged messages. {@code jumpmq store check} must predict which.
  *
- * <p>{@code -Ddamage.rounds=…}, {@code -Ddamage.bases=…} and {@code -Ddamage.seed=…} for more, and for others; {@code
- * -Ddamage.folder=…} for a faster disk. What a violation was found in is kept in {@code target/damage}.
+ * <p>{@code -Ddamage.rounds=…}, {@code -Ddamage.bases=…} and {@code -Ddamage.seed=…} choose more or other rounds, and
+ * {@code -Ddamage.folder=…} a faster disk. A directory that shows a violation is kept in {@code target/damage}.
  */
 @Tag("sweep")
 class DamageIT {
@@ -34,7 +34,7 @@ class DamageIT {
     private Path temporary = Path.of("");
 
     @Test
-    void damageIsRefusedOrSteppedOverAndNeverSilent() throws Exception {
+    void damageIsRefusedOrSkippedAndNeverSilent() throws Exception {
         String given = System.getProperty("damage.folder");
         if (given == null) {
             damage(temporary);

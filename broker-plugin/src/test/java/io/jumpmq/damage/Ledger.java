@@ -10,23 +10,26 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the clients of one broker process know: what they were told, and what they have asked for. */
+/** What the clients of one broker process have requested, and which of that was answered. */
 final class Ledger {
     /** What is known of a message. */
     static final class Known {
         volatile boolean confirmed;
 
-        /** Noted before it is sent: the broker may know of it though the client was cut off. */
+        /**
+         * This is set before the acknowledgement is sent, because the broker may receive it although the client was cut
+         * off.
+         */
         volatile boolean acknowledged;
 
-        /** Its queue was asked to be deleted or purged. */
+        /** A client has asked to delete or purge its queue. */
         volatile boolean dropped;
     }
 
     /**
-     * Virtual host, queues, bindings and so on after one more answer.
+     * The topology after an answered change.
      *
-     * @param rings digests by exchange, as far as they were asked for
+     * @param rings digests by exchange, for the rings whose digest a client has asked for
      */
     record State(Set<String> topology, Map<String, String> rings) {
         State {
@@ -39,7 +42,7 @@ final class Ledger {
     private final List<State> states = new ArrayList<>();
     private int answered;
 
-    /** Begins with what a broker was found to have. */
+    /** Starts from the contents that a broker was found to have. */
     Ledger(State state, Collection<String> there) {
         states.add(state);
         for (String name : there) {
@@ -55,7 +58,7 @@ final class Ledger {
         return known;
     }
 
-    /** Of these names every message is to go. */
+    /** Marks all messages with this prefix as about to be dropped. */
     void drop(String prefix) {
         messages.forEach((name, known) -> {
             if (name.startsWith(prefix)) {
@@ -64,7 +67,7 @@ final class Ledger {
         });
     }
 
-    /** Null: never published. */
+    /** Returns null for a message that was never published. */
     @Nullable Known find(String name) {
         return messages.get(name);
     }
@@ -73,22 +76,22 @@ final class Ledger {
         return states.get(states.size() - 1);
     }
 
-    /** A change is about to be asked for. */
+    /** Records the state that a change will produce, before the change is requested. */
     synchronized void ask(State after) {
         states.add(after);
     }
 
-    /** It was answered. */
+    /** Records that the change was answered. */
     synchronized void answer() {
         answered = states.size() - 1;
     }
 
-    /** The states which a broker that ended now may have: what was answered, or also what was asked. */
+    /** The states that a broker may have if it ends now: the last answered one, or the requested one. */
     synchronized List<State> possible() {
         return List.copyOf(states.subList(answered, states.size()));
     }
 
-    /** What must be there: it was confirmed, and nobody asked to take it away. */
+    /** The messages that must exist: they were confirmed, and no client has acknowledged or dropped them. */
     Set<String> owed() {
         Set<String> owed = new TreeSet<>();
         messages.forEach((name, known) -> {
@@ -99,7 +102,7 @@ final class Ledger {
         return owed;
     }
 
-    /** What must not be there after a stop in order. */
+    /** The messages that must not exist after an orderly stop. */
     Set<String> settled() {
         Set<String> settled = new TreeSet<>();
         messages.forEach((name, known) -> {

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/** The message log, read as {@code docs/store-format.md} describes it: another reading than the broker's own. */
+/** Reads the message log as {@code docs/store-format.md} describes it, independently of the broker's own reader. */
 final class LoggedRecords {
     static final int HEAD = 32;
     static final int HEAD_USED = 24;
@@ -33,14 +33,14 @@ final class LoggedRecords {
     /** Where a message's record is found. */
     record Key(long queue, long position) {}
 
-    /** One record: the bytes from {@code offset} to {@code end} count, what is behind them up to the next is padding. */
+    /** One record, from {@code offset} to {@code end}. The bytes up to the next record are padding. */
     record Logged(long segment, long offset, long end, int type, ByteBuffer payload) {
         boolean touches(long from, long to) {
             return from < end && to > offset;
         }
     }
 
-    /** A message that is needed, and the last record of it. */
+    /** A live message and its last record. */
     record Live(Key key, String name, Logged at) {}
 
     private final TreeMap<Long, List<Logged>> segments = new TreeMap<>();
@@ -64,14 +64,14 @@ final class LoggedRecords {
         return all;
     }
 
-    /** The first segment that counts: of two notes that are whole the greater one tells. */
+    /** The first live segment. If both copies in the manifest are intact, the greater one applies. */
     private static long first(ByteBuffer manifest) {
         long[] one = {manifest.getLong(8), manifest.getLong(16)};
         long[] other = {manifest.getLong(NOTE + 8), manifest.getLong(NOTE + 16)};
         return Arrays.compare(one, other) > 0 ? one[1] : other[1];
     }
 
-    /** Whether a segment is one that was only not deleted in time. */
+    /** Whether a segment is obsolete, and was only not deleted before the crash. */
     boolean isDropped(long segment) {
         return segment < first;
     }
@@ -119,7 +119,7 @@ final class LoggedRecords {
                 .orElse(0);
     }
 
-    /** What a restart finds that reads records up to a place in the last segment, in the order of the log. */
+    /** The messages that a restart finds if it reads up to an offset in the last segment, in the order of the log. */
     Map<Key, Live> liveBefore(long offsetInLast) {
         Map<Key, Live> live = new LinkedHashMap<>();
         long last = last();
@@ -131,7 +131,10 @@ final class LoggedRecords {
         return live;
     }
 
-    /** Whether a message is in an earlier segment: then its record in a later one is a copy, which compaction may not have flushed. */
+    /**
+     * Whether a message is in an earlier segment. Its record in a later one is then a copy, which compaction may not
+     * have flushed.
+     */
     boolean isBefore(long segment, Key key) {
         return segments.headMap(segment).values().stream()
                 .flatMap(List::stream)
@@ -170,7 +173,7 @@ final class LoggedRecords {
                 live.keySet().removeIf(key -> key.queue() == queue);
             }
             default -> {
-                // Nothing that says which messages there are.
+                // Other records do not affect which messages exist.
             }
         }
     }
@@ -189,7 +192,7 @@ final class LoggedRecords {
         }
     }
 
-    /** Up to where the last segment had been flushed, as records in it tell: it may be more. */
+    /** The offset up to which the last segment's own records say that it was flushed. More may have been flushed. */
     long flushedInLast() {
         long last = last();
         return segment(last).stream()

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** Messages whose name tells every byte of them, so that an altered one is known without a copy of it. */
+/** Messages whose bytes all follow from their names, so that an altered one can be detected without a copy. */
 final class Messages {
     private static final char END_OF_NAME = ';';
     private static final int PERSISTENT = 2;
@@ -44,7 +44,7 @@ final class Messages {
         return properties.build();
     }
 
-    /** The name that a body, or what is left of it, begins with; empty: none. */
+    /** The name with which a body, or its remainder, begins; empty if it has none. */
     static String name(byte[] body) {
         for (int i = 0; i < Math.min(body.length, 40); i++) {
             if (body[i] == END_OF_NAME) {
@@ -54,7 +54,7 @@ final class Messages {
         return "";
     }
 
-    /** Whether all of it is as it was published; headers that a queue adds are not looked at. */
+    /** Whether a message is exactly as it was published, apart from the headers that a queue adds. */
     static boolean isWhole(String name, AMQP.BasicProperties properties, byte[] body) {
         AMQP.BasicProperties published = properties(name, true);
         return Arrays.equals(body, body(name))

@@ -8,12 +8,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the table in {@code docs/store-recovery.md} says of a damage.
+ * What the table in {@code docs/store-recovery.md} promises for a piece of damage.
  *
- * @param outcomes one of these has to follow: the table does not say what exactly is flushed, or in an undocumented file written
- * @param lost the messages that are set aside, if some are
- * @param tail from where on the last segment counts as cut short, if it is served; {@link Long#MAX_VALUE}: it is whole
- * @param catalogTail whether the last changes, of which nobody was told, may be gone
+ * @param outcomes the allowed outcomes. There may be several, because the table does not say exactly what is flushed,
+ *     or what undocumented files contain
+ * @param lost the messages that are quarantined, if any are
+ * @param tail the offset from which the last segment counts as truncated, if it is served; {@link Long#MAX_VALUE} if it
+ *     is whole
+ * @param catalogTail whether the last catalog changes, which were not answered, may be lost
  */
 record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catalogTail) {
     enum Outcome {
@@ -36,7 +38,9 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
         if (name.equals("lock") || name.endsWith(SUMMARY) || name.endsWith(".new") || name.endsWith(".tmp")) {
             return only(Outcome.SERVED);
         }
-        if (name.equals("manifest") || name.equals("flushed") || name.equals("node")) { // Two notes each.
+        if (name.equals("manifest")
+                || name.equals("flushed")
+                || name.equals("node")) { // Each of these files has two copies of its content.
             return switch (damage.kind()) {
                 case REMOVE -> only(Outcome.REFUSED);
                 case FLIP -> only(Outcome.SERVED);
@@ -74,7 +78,7 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
             return only(Outcome.SERVED);
         }
         if (number > last) {
-            return either(Outcome.SERVED, Outcome.REFUSED); // It was only made ready.
+            return either(Outcome.SERVED, Outcome.REFUSED); // This segment was only preallocated.
         }
         List<Logged> touched = base.log().segment(number).stream()
                 .filter(record -> record.touches(damage.from(), damage.to()))
@@ -101,12 +105,12 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
         Outcome outcome = lost.isEmpty() ? Outcome.SERVED : Outcome.SET_ASIDE;
         Set<Outcome> outcomes = EnumSet.of(outcome);
         if (damage.kind() == Damage.Kind.CUT) {
-            outcomes.add(Outcome.REFUSED); // It ends before the next one says that it does.
+            outcomes.add(Outcome.REFUSED); // The segment ends earlier than the next one says.
         }
         return new Promise(outcomes, lost, Long.MAX_VALUE, false);
     }
 
-    /** So much of the last segment had surely been flushed: it notes as much, or a message had been confirmed. */
+    /** How much of the last segment was certainly flushed, according to its own records or to a confirmed message. */
     private static long owedBefore(Base base) {
         long last = base.log().last();
         return Math.max(

@@ -24,14 +24,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** One damage to a copy of a base, and everything that must hold then. */
+/** One piece of damage to a copy of a base, and all checks that must then hold. */
 final class Round {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int FILLER_BYTES = 1 << 20;
     private static final int FILLERS = 10;
     private static final int CONFIRM_MILLIS = 20_000;
 
-    /** Of these files, and what is damaged in them, a message has to speak. */
+    /** An error message must name the file and the damaged place in this form. */
     private static final Pattern PLACE =
             Pattern.compile("manifest|flushed|\\d{16}\\.(log|snapshot|journal)|catalog|messages");
 
@@ -65,7 +65,7 @@ final class Round {
         return outcome;
     }
 
-    /** What does not hold, in words. */
+    /** Describes the checks that have failed. */
     List<String> violations() {
         return violations;
     }
@@ -89,7 +89,7 @@ final class Round {
             try (broker) {
                 served = Contents.of(broker);
                 judge(served, verdict);
-                // What was fetched and requeued stays in memory: then a publisher would be blocked for good.
+                // Fetched and requeued messages stay in memory, which would block a publisher permanently.
                 if (random.nextInt(4) == 0 && (launcher || !isShortOfMemory)) {
                     compact(broker);
                     expectSame(served, Contents.of(broker), "compaction");
@@ -97,7 +97,7 @@ final class Round {
                 expectAlive(broker);
                 if (random.nextBoolean()) {
                     Path killed = directory.resolveSibling(directory.getFileName() + "-killed");
-                    Base.copyAtRest(directory, killed); // That is what a kill leaves.
+                    Base.copyAtRest(directory, killed); // The copy is the same as a kill would leave.
                     again(killed, served, "a kill");
                     Base.delete(killed);
                 }
@@ -120,7 +120,7 @@ final class Round {
                 : ServedBroker.embedded(directory, isShortOfMemory ? 4 << 20 : 256 << 20);
     }
 
-    /** What {@code jumpmq store check} says. */
+    /** The result of {@code jumpmq store check}. */
     private record Verdict(int code, boolean starts, JsonNode findings, Set<String> effects, String text) {}
 
     private Verdict check() throws IOException {
@@ -208,7 +208,7 @@ final class Round {
                 : java.util.Arrays.equals(Files.readAllBytes(file), damaged);
     }
 
-    /** The broker has started: everything is there, or reported, or was never promised. */
+    /** Checks a broker that has started: every message is served, or reported as damaged, or was never confirmed. */
     private void judge(Contents served, Verdict verdict) throws IOException {
         outcome = served.setAside().isEmpty() ? Outcome.SERVED : Outcome.SET_ASIDE;
         served.faults().forEach(this::wrong);
@@ -257,7 +257,7 @@ final class Round {
         }
     }
 
-    /** The messages of a log that ends where it is damaged, if it may. */
+    /** The messages that remain if the log may end at the damage. */
     private Set<String> cutShort() {
         if (promise.tail() == Long.MAX_VALUE) {
             return base.whole().messages();
@@ -303,7 +303,7 @@ final class Round {
         return names.size() + " messages " + names.stream().limit(5).toList();
     }
 
-    /** Rolls segments: what can be given back is. */
+    /** Fills segments until compaction has reclaimed all that it can. */
     private void compact(ServedBroker broker) throws Exception {
         Connection connection = broker.connect();
         try {
@@ -320,7 +320,7 @@ final class Round {
             }
             channel.queueDelete("filler");
         } finally {
-            connection.close(CONFIRM_MILLIS); // Not for ever, whatever has become of the broker.
+            connection.close(CONFIRM_MILLIS); // The close has a timeout, in case the broker hangs.
         }
     }
 
@@ -357,7 +357,7 @@ final class Round {
         }
     }
 
-    /** With {@code on_damage = stop} a queue gives what is in front of its damaged message, and nothing else. */
+    /** With {@code on_damage = stop}, a queue delivers only the messages in front of its damaged one. */
     private void stopThere(Contents served) throws Exception {
         Set<String> damaged = names(served.setAside());
         try (ServedBroker broker = ServedBroker.embedded(directory, 64 << 20, OnDamage.STOP)) {
@@ -380,7 +380,7 @@ final class Round {
         }
     }
 
-    /** What was set aside is forgotten when its queue is purged or deleted, and the store is a good one again. */
+    /** Purging or deleting a queue removes its quarantined messages, and the store is healthy again. */
     private void forget(Contents served) throws Exception {
         Set<String> purged = new TreeSet<>();
         served.setAside().forEach(place -> purged.add(place.substring(0, place.indexOf('@'))));
@@ -412,7 +412,7 @@ final class Round {
         }
     }
 
-    /** A repair leads back to a broker that starts, and says what it has given up. */
+    /** After a repair the broker starts again, and the repair reports what it has dropped. */
     private void repair() throws Exception {
         CommandLineRun repair = CommandLineRun.of("store", "repair", directory.toString(), "--yes");
         if (repair.code() != 0) {
@@ -431,7 +431,8 @@ final class Round {
                 broker.ask(
                         "PUT",
                         "permissions/%2f/guest",
-                        "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}"); // As an operator would.
+                        "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}"); // This restores the permissions, as
+                                                                                    // an operator would.
             }
             Contents repaired = Contents.of(broker);
             repaired.faults().forEach(fault -> wrong("after a repair: " + fault));

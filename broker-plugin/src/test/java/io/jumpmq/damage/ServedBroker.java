@@ -29,7 +29,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A broker that serves a directory, in this process or in one of its own, and how it is reached. */
+/** A broker that serves a directory, in this process or in its own, and the clients that reach it. */
 final class ServedBroker implements AutoCloseable {
     static final long SEGMENT_BYTES = 4 << 20;
     private static final int PATIENCE_SECONDS = 60;
@@ -37,7 +37,7 @@ final class ServedBroker implements AutoCloseable {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    /** It did not start; the message is what it said. */
+    /** The broker did not start. The message is its error. */
     static final class RefusedException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -46,7 +46,7 @@ final class ServedBroker implements AutoCloseable {
         }
     }
 
-    /** How it is stopped, or ended. */
+    /** Stops or kills the broker. */
     private interface End {
         void end(boolean inOrder);
     }
@@ -63,7 +63,7 @@ final class ServedBroker implements AutoCloseable {
         this.failure = failure;
     }
 
-    /** In this process, with so much memory for messages. */
+    /** Starts a broker in this process, with this much memory for messages. */
     static ServedBroker embedded(Path directory, long memoryBytes) throws RefusedException {
         return embedded(directory, memoryBytes, OnDamage.QUARANTINE);
     }
@@ -134,7 +134,7 @@ final class ServedBroker implements AutoCloseable {
         }
     }
 
-    /** A connection as guest, with its own exceptions left to whoever waits for it. */
+    /** Connects as guest. The connection does not log its exceptions, since the caller receives them. */
     Connection connect() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost("127.0.0.1");
@@ -143,7 +143,7 @@ final class ServedBroker implements AutoCloseable {
         factory.setExceptionHandler(new com.rabbitmq.client.impl.ForgivingExceptionHandler() {
             @Override
             protected void log(String message, Throwable e) {
-                // It is killed under its clients: that is what this is about.
+                // Connection errors are expected, since the test kills the broker.
             }
         });
         return factory.newConnection();
@@ -170,12 +170,12 @@ final class ServedBroker implements AutoCloseable {
         return new Answer(answer.statusCode(), MAPPER.readTree(answer.body()));
     }
 
-    /** Why its store has failed since, if it has. */
+    /** The failure of its store, if there was one. */
     @Nullable Throwable failure() {
         return failure.get();
     }
 
-    /** What its store is doing, if it is in this process: for who finds it doing nothing. */
+    /** The stacks of an embedded broker's store threads, for diagnosing a hang. */
     String storeThreads() {
         StringBuilder text = new StringBuilder("failure: " + failure.get());
         Thread.getAllStackTraces().forEach((thread, stack) -> {
@@ -186,12 +186,12 @@ final class ServedBroker implements AutoCloseable {
         return text.toString();
     }
 
-    /** {@code kill -9}; only of a process of its own. */
+    /** Kills the broker with {@code kill -9}. It must have its own process. */
     void kill() {
         end.end(false);
     }
 
-    /** Stops it in order. */
+    /** Stops the broker in an orderly way. */
     void stop() {
         end.end(true);
     }

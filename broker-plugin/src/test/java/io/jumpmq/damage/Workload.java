@@ -23,8 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Clients that do everything which leaves something on the disk, until the broker goes: they publish with confirms through
- * rings and directly, acknowledge and put back at random places, and change queues, bindings, weights, policies and users.
+ * Clients that do everything that writes to the disk, until the broker ends. They publish with confirms through rings
+ * and directly, acknowledge and requeue at random positions, and change queues, bindings, weights, policies and users.
  */
 final class Workload implements AutoCloseable {
     private static final String QUORUM = "quorum";
@@ -50,9 +50,9 @@ final class Workload implements AutoCloseable {
     private volatile boolean enough;
 
     /**
-     * @param prefix of the names of messages and queues, another one for each process
-     * @param backlog so many messages are left in the queues
-     * @param prefetch so many of each queue are with a consumer
+     * @param prefix for the names of messages and queues, and different for each process
+     * @param backlog the number of messages to leave in the queues
+     * @param prefetch the number of unacknowledged deliveries of each queue
      */
     Workload(ServedBroker broker, Ledger ledger, SplittableRandom random, String prefix, int backlog, int prefetch) {
         this.broker = broker;
@@ -74,7 +74,7 @@ final class Workload implements AutoCloseable {
         return connection;
     }
 
-    /** What the publishers and consumers use. */
+    /** Declares the topology that the publishers and consumers use. */
     static void declare(ServedBroker broker) throws Exception {
         try (Connection connection = broker.connect()) {
             Channel channel = connection.createChannel();
@@ -90,7 +90,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** The state of a broker as its definitions tell it, in the words of {@link Ledger.State}. */
+    /** Converts a broker's exported definitions to the form of {@link Ledger.State}. */
     static Set<String> topology(Set<String> exported) throws IOException {
         com.fasterxml.jackson.databind.ObjectMapper mapper = new com.fasterxml.jackson.databind.ObjectMapper();
         Set<String> topology = new TreeSet<>();
@@ -135,7 +135,7 @@ final class Workload implements AutoCloseable {
         run("change", () -> change(changing));
     }
 
-    /** Returns after so many messages, or when that takes too long. */
+    /** Waits until this many messages are published, or until a timeout. */
     void awaitPublished(int count) {
         long until = System.nanoTime() + PATIENCE_NANOS;
         while (published.get() < count && System.nanoTime() < until) {
@@ -143,7 +143,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** What a client does until it is cut off. */
+    /** The work that a client repeats until it is disconnected. */
     private interface Work {
         void run() throws Exception;
     }
@@ -157,7 +157,7 @@ final class Workload implements AutoCloseable {
                         Throwable cause = e.getCause() == null ? e : e.getCause();
                         if (cause instanceof ShutdownSignalException closed && !closed.isHardError()) {
                             faults.add(name + ": " + closed.getMessage());
-                        } // Else the broker has gone.
+                        } // Any other exception means that the broker has ended.
                     } catch (Exception e) {
                         faults.add(name + ": " + e);
                     }
@@ -179,11 +179,12 @@ final class Workload implements AutoCloseable {
                 (tag, multiple) -> faults.add("a nack for " + open.get(tag)));
         for (int i = 0; !enough; i++) {
             if (open.size() > 100 || waiting.get() > backlog + 200) {
-                LockSupport.parkNanos(PAUSE_NANOS); // The broker needs the core more.
+                LockSupport.parkNanos(PAUSE_NANOS); // This leaves the CPU to the broker.
                 continue;
             }
             String key = exchange.isEmpty() ? QUEUES.get(4 + choices.nextInt(3)) : "key-" + choices.nextInt(200);
-            boolean persistent = key.equals(QUORUM) || choices.nextInt(8) > 0; // There everything is persistent.
+            boolean persistent =
+                    key.equals(QUORUM) || choices.nextInt(8) > 0; // In a quorum queue every message is persistent.
             String name = prefix + kind + (persistent ? "" : "-transient-") + i;
             open.put(channel.getNextPublishSeqNo(), name);
             ledger.publish(name).dropped = !persistent;
@@ -207,7 +208,7 @@ final class Workload implements AutoCloseable {
         return known;
     }
 
-    /** Keeps what one queue delivers, until it is told to acknowledge some. */
+    /** Holds one queue's deliveries until it is told to acknowledge some. */
     private final class Taker extends DefaultConsumer {
         private record Held(long tag, String name) {}
 
@@ -229,7 +230,7 @@ final class Workload implements AutoCloseable {
             arrived.add(new Held(envelope.getDeliveryTag(), name));
         }
 
-        /** One, the oldest ones, or one goes back to its place; how many are acknowledged. */
+        /** Acknowledges one delivery or the oldest ones, or requeues one. Returns how many it acknowledged. */
         int takeSome(SplittableRandom choices) throws IOException {
             for (Held one = arrived.poll(); one != null; one = arrived.poll()) {
                 held.add(one);
@@ -256,7 +257,7 @@ final class Workload implements AutoCloseable {
             return 1;
         }
 
-        /** When this is answered, so is what was sent before. */
+        /** Sends a request, whose answer shows that the earlier acknowledgements have taken effect. */
         void settle() throws IOException {
             getChannel().queueDeclarePassive(queue);
         }
@@ -277,7 +278,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** Changes one thing after the other, and notes before and after what there is then. */
+    /** Makes one topology change after another, and records the state before and after each. */
     private void change(Channel channel) throws Exception {
         SplittableRandom choices = new SplittableRandom(prefix.hashCode() + 1);
         channel.confirmSelect();
@@ -425,7 +426,7 @@ final class Workload implements AutoCloseable {
         ledger.answer();
     }
 
-    /** Stops in order: everything that was asked for is answered. */
+    /** Stops the clients, and waits until all their requests are answered. */
     void settle() throws Exception {
         stopThreads();
         for (Connection connection : connections) {
@@ -444,7 +445,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** After the broker has gone. */
+    /** Closes the clients after the broker has ended. */
     @Override
     public void close() {
         stopThreads();

@@ -1,6 +1,6 @@
 /**
- * What damage to the store's files does, tried from outside: written from {@code docs/store-format.md} and {@code
- * docs/store-recovery.md} alone, so that it shares no mistake with the code that it looks at.
+ * Black-box tests of damage to the store's files. They are written only from {@code docs/store-format.md} and {@code
+ * docs/store-recovery.md}, so that they share no mistake with the code that they test.
  */
 @NullMarked
 package io.jumpmq.damage;

@@ -63,7 +63,7 @@ class DocumentsTest {
 
     @ParameterizedTest
     @MethodSource("documents")
-    void tablesAreWhole(Path document) throws IOException {
+    void everyTableRowHasAllItsColumns(Path document) throws IOException {
         for (List<String> table : tables(document)) {
             assertThat(table).as("a head, a rule, and rows").hasSizeGreaterThan(2);
             assertThat(table.get(1)).as("below %s", table.get(0)).matches(RULE);
@@ -74,7 +74,7 @@ class DocumentsTest {
 
     @ParameterizedTest
     @MethodSource("documents")
-    void noRowIsThereTwice(Path document) throws IOException {
+    void noTableRowIsRepeated(Path document) throws IOException {
         for (List<String> table : tables(document)) {
             assertThat(table).doesNotHaveDuplicates();
         }
@@ -129,9 +129,9 @@ class DocumentsTest {
     }
 
     @Test
-    void noDifferenceIsToldTwice() throws IOException {
+    void noDifferenceFromRabbitMqIsListedTwice() throws IOException {
         List<String> subjects = tables(Path.of("docs/compatibility.md")).stream()
-                .flatMap(table -> table.stream().skip(2)) // The head and the rule repeat.
+                .flatMap(table -> table.stream().skip(2)) // Header rows and separator rows may repeat.
                 .map(row -> cells(row)[0].strip())
                 .toList();
         assertThat(subjects).hasSizeGreaterThan(40).doesNotHaveDuplicates();
@@ -139,7 +139,7 @@ class DocumentsTest {
 
     @ParameterizedTest
     @MethodSource("documents")
-    void linksLeadSomewhere(Path document) throws IOException {
+    void everyLinkHasATarget(Path document) throws IOException {
         String text = String.join("\n", lines(document));
         List<String> targets = LINK.matcher(text)
                 .results()

@@ -37,7 +37,7 @@ final class ReadmeExample {
         }
     }
 
-    /** What … stands for. */
+    /** The code that the README abbreviates as "…". */
     interface Use {
         void of(Connection connection) throws Exception;
     }

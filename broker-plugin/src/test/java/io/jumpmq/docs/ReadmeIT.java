@@ -34,7 +34,7 @@ class ReadmeIT {
             "docs/security.md",
             "docs/oauth2.md");
 
-    /** Commands whose numbers are another machine's: of these the words are compared. */
+    /** Commands whose numbers depend on the machine. Only their words are compared. */
     private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo|uniformity) .*");
 
     /** A command, and the lines that are shown below it. */
@@ -79,7 +79,7 @@ class ReadmeIT {
     }
 
     @Test
-    void everyExampleShowsWhatItSays() throws Exception {
+    void everyExamplePrintsWhatThePageShows() throws Exception {
         Files.createSymbolicLink(folder.resolve("jumpmq"), ROOT.resolve("jumpmq"));
         Files.createSymbolicLink(folder.resolve("docs"), ROOT.resolve("docs"));
         List<Example> examples = new ArrayList<>();
@@ -152,9 +152,9 @@ class ReadmeIT {
         return output.lines().map(String::strip).toList();
     }
 
-    /** Lines that are shown follow each other in what was printed, but where three dots stand. */
+    /** The shown lines must be consecutive in the output, except where three dots stand. */
     static void compare(Example example, List<String> printed) {
-        // What is typed behind a question is not printed, nor is the end of its line.
+        // The answer that a user types at a prompt is not in the output, and neither is its line break.
         String text = String.join("\n", example.shown()).strip().replace("[y/N] y\n", "[y/N] ");
         if (text.isEmpty()) {
             return;

@@ -20,7 +20,7 @@ class ReadmeJavaTest {
     }
 
     @Test
-    void theExampleIsTheReadmes() throws IOException {
+    void theReadmesJavaIsTheCompiledExample() throws IOException {
         List<String> example = code(Path.of("src/test/java/io/jumpmq/docs/ReadmeExample.java"));
         List<String> readme = code(Path.of("../README.md"));
         int blocks = 0;

@@ -1,4 +1,4 @@
-/** What the documents say, kept true. */
+/** Tests that keep the documents true. */
 @NullMarked
 package io.jumpmq.docs;
 

@@ -32,7 +32,10 @@ public final class Contents {
 
     private Contents() {}
 
-    /** The definitions, each ring with its buckets and the destinations of some keys, and the homes in a cluster. */
+    /**
+     * The definitions, each ring with its buckets and the destinations of some keys, and the queues' leaders in a
+     * cluster.
+     */
     public static ObjectNode catalog(Endpoint node, boolean clustered) throws Exception {
         ObjectNode catalog = (ObjectNode) node.get("definitions");
         catalog.retain("users", "vhosts", "permissions", "policies", "parameters", "queues", "exchanges", "bindings");

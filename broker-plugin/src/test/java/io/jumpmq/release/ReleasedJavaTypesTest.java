@@ -21,7 +21,7 @@ public class ReleasedJavaTypesTest {
             List.of("io.jumpmq.ring", "io.jumpmq.plugin", "io.jumpmq.junit");
 
     @Test
-    void noTypeEntersTheApiUnnoticed() throws Exception {
+    void noTypeEntersTheApiUnlisted() throws Exception {
         ReleasedList types = new ReleasedList("java-types.txt");
         apiTypes().forEach(types::add);
 

@@ -86,7 +86,7 @@ public final class ReleasedList {
         return List.copyOf(recorded().subjects.keySet());
     }
 
-    /** What this build has and the list has not. */
+    /** The subjects that this build has and the list lacks. */
     List<String> unlisted() throws IOException {
         return missingFrom(recorded());
     }

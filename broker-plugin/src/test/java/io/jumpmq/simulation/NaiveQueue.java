@@ -67,7 +67,7 @@ final class NaiveQueue {
         private static final long serialVersionUID = 1;
     }
 
-    /** Told of each delivery to a consumer. */
+    /** Receives each delivery to a consumer. */
     interface Deliveries {
         /** Returns the candidate that received the message. */
         Consumer deliver(Message message, List<Consumer> candidates);

@@ -11,26 +11,29 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** What a node keeps its catalog and its messages in. */
+/** The storage of a simulated node's catalog and messages. */
 public interface NodeStorage {
-    /** The node's incarnation that begins. */
+    /** The incarnation that starts on this storage. */
     Incarnation incarnation();
 
     CatalogLog catalogLog();
 
-    /** The same for a catalog on this loop. */
+    /** The catalog log for a catalog on this loop. */
     default CatalogLog catalogLog(Loop catalogLoop) {
         return catalogLog();
     }
 
-    /** Whether this node alone decides: then its start waits until what earlier lives left is gone. */
+    /**
+     * Whether the node is standalone. Its start then waits until the transient objects of earlier incarnations are
+     * deleted.
+     */
     default boolean isAlone() {
         return true;
     }
 
     MessageStore messages();
 
-    /** The catalog as it was recorded. */
+    /** The stored changes of the catalog. */
     List<Change> recovered();
 
     long highestQueue();
@@ -38,22 +41,22 @@ public interface NodeStorage {
     /** Begins to write. */
     void begin(List<Change> catalog) throws IOException;
 
-    /** What its threads do. */
+    /** The work of its threads. */
     List<Simulation.Work> workers();
 
-    /** Whether it has failed, and does nothing more. */
+    /** Whether the storage has failed and stopped. */
     boolean isBroken();
 
-    /** Whether a disk fails, so that it may never come to rest. */
+    /** Whether a disk keeps failing, so that the storage may never become idle. */
     boolean isFailing();
 
-    /** What no failure of a disk explains. */
+    /** The errors that no disk failure explains. */
     List<Throwable> defects();
 
-    /** Writes what was handed over, and notes that it stopped in order. */
+    /** Writes all pending data, and records an orderly stop. */
     void stop(Map<Long, Long> seen) throws IOException;
 
-    /** Keeps nothing. */
+    /** A storage that keeps nothing. */
     record Volatile(Incarnation incarnation, CatalogLog catalogLog) implements NodeStorage {
         public Volatile() {
             this(TestIds.NODE, new VolatileCatalogLog());

@@ -20,23 +20,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes that each are the home of one queue and reach those of the others over links, on disks of their own, under clients that
- * publish to any queue through any node and take messages from them. Links break, stall in one direction and come back, nodes
- * are killed at any step and start again on what their disks have. Meanwhile:
+ * Nodes with their own disks that each lead one queue, and reach the other queues over links. Clients publish to any
+ * queue through any node, and fetch messages. Links break, stall in one direction and recover, and nodes are killed at
+ * any step and restart from their disks. Meanwhile:
  *
  * <ul>
- *   <li>each publish is answered once;
- *   <li>all deliveries of a message but one are marked as redelivered; which a client reads first, nobody can say;
- *   <li>what is delivered for the first time comes in its publisher's order.
+ * <li>each publish is answered once;
+ * <li>all deliveries of a message but one are marked as redelivered, although clients may read them in any order;
+ * <li>first deliveries are in their publisher's order.
  * </ul>
  *
- * In the end, when all is well again, each node serves all queues, and what they have is
+ * <p>After the faults end, each node serves all queues, and:
  *
  * <ul>
- *   <li>all that was confirmed, but for what somebody has acknowledged;
- *   <li>nothing that nobody published, and nothing twice;
- *   <li>of each publisher in its order;
- *   <li>gone for good when it is acknowledged and the nodes stop in order.
+ * <li>the queues have every confirmed message that was not acknowledged;
+ * <li>they have no message that was not published, and none twice;
+ * <li>each publisher's messages are in order;
+ * <li>an acknowledged message does not return after an orderly stop.
  * </ul>
  */
 final class NodesStory extends Story {
@@ -50,7 +50,7 @@ final class NodesStory extends Story {
     private static final long MEMORY_BYTES = 1 << 20;
     private static final int MAX_DELAY_MILLIS = 20;
 
-    /** After so long everybody has found everybody again. */
+    /** After this time, all nodes have reconnected. */
     private static final int HEALING_MILLIS = 10_000;
 
     private final Simulation simulation;
@@ -65,7 +65,7 @@ final class NodesStory extends Story {
         super(seed);
         simulation = Simulation.anyOrder(random, 1_700_000_000_000L);
         network = new SimulatedNetwork(simulation, random);
-        boolean isSlow = random.nextInt(3) == 0; // Else a message may arrive before the next step of who sent it.
+        boolean isSlow = random.nextInt(3) == 0; // Without delays, a message may arrive before its sender's next step.
         network.faults(new SimulatedNetwork.Faults(isSlow ? MAX_DELAY_MILLIS : 0, 0, 0));
         links = new SimulatedLinks(simulation, network, random);
     }
@@ -163,7 +163,7 @@ final class NodesStory extends Story {
         clients.removeIf(client -> client.node == node);
     }
 
-    // What happens.
+    // Events.
 
     private void operate() throws IOException {
         int one = random.nextInt(NODES);
@@ -205,7 +205,7 @@ final class NodesStory extends Story {
         }
     }
 
-    /** What a home confirms it has, whatever happens in the next moment. */
+    /** Kills a queue's node just after a confirm, which must survive whatever follows. */
     private void killOnceItConfirms(int home) {
         Client client = client();
         if (client != null) {
@@ -233,10 +233,10 @@ final class NodesStory extends Story {
         private final ConfirmLedger.Account account = ledger.openAccount();
         private boolean consumes;
 
-        /** What it fetched and has not settled yet, by tag. */
+        /** The messages that it has fetched and not settled, by tag. */
         private final TreeMap<Long, String> held = new TreeMap<>();
 
-        /** Whether it takes all that there is, and acknowledges it. */
+        /** Whether it fetches and acknowledges all messages. */
         private boolean isDraining;
 
         private final List<String> drained = new ArrayList<>();
@@ -272,7 +272,7 @@ final class NodesStory extends Story {
                 }
                 case 4 -> {
                     Map.Entry<Long, String> first = held.pollFirstEntry();
-                    if (first != null) { // Its home may have been lost, and be there again.
+                    if (first != null) { // The queue's node may have died and restarted meanwhile.
                         ledger.acknowledged(first.getValue());
                         peer.send(FETCHING, new Method.BasicAck(first.getKey(), false));
                     }

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Sees to it that messages come in the order of their publishers: a name tells queue, publisher, and its place among those of that one. */
+/**
+ * Checks that messages arrive in their publishers' order. A message's name has its queue, its publisher and its
+ * sequence number.
+ */
 public final class PublishersOrder {
     private final Map<String, Integer> last = new HashMap<>();
 
-    /** The next one that has come. */
+    /** Checks the next message that has arrived. */
     public void expectNext(String name) {
         int dash = name.lastIndexOf('-');
         int number = Integer.parseInt(name.substring(dash + 1));

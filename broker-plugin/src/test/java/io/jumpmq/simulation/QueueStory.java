@@ -189,7 +189,7 @@ final class QueueStory extends Story {
                 null,
                 null);
         if (rules.atLeastOnce()) {
-            releaseDeadLetters(); // They count towards the length limit.
+            releaseDeadLetters(); // Dead messages count towards the length limit.
         }
         String name = account.publish(QUEUE);
         boolean hadAlarm = !node.broker().backpressure().alarms().isEmpty();
@@ -199,7 +199,7 @@ final class QueueStory extends Story {
             counts.add("blocked publishes");
             withAmpleMemory(this::rest);
         }
-        if (handsOver && hadAlarm) { // A node of a cluster reads the message, and parks it until it looks again.
+        if (handsOver && hadAlarm) { // A node of a cluster reads the message, and parks it until its next check.
             withAmpleMemory(() -> {
                 clientLoop.run(client::mustWait);
                 rest();
@@ -566,7 +566,7 @@ final class QueueStory extends Story {
                     .as("the length while dead letters wait")
                     .isLessThanOrEqualTo(model.maxLength());
             if (figures().readyBytes() != model.statistics().get(1)) {
-                releaseDeadLetters(); // Paged-out messages do not expire until then.
+                releaseDeadLetters(); // Paged-out messages do not expire until the dead letters have left.
             }
         }
         assertThat(deliveries.stream().map(QueueStory::name))

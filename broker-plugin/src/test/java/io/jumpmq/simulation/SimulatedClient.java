@@ -27,24 +27,24 @@ import org.jspecify.annotations.Nullable;
 
 /** A client's connection to a {@link SimulatedNode}, without a socket. */
 public final class SimulatedClient implements ConnectionOutput, ConnectionListener {
-    /** Of messages that outlive their broker. */
+    /** The properties of persistent messages. */
     public static final MessageProperties PERSISTENT =
             new MessageProperties(null, null, null, 2, null, null, null, null, null, null, null, null, null, null);
 
     private static final int FRAME_MAX = 131_072;
     private static final int HEADER_FIXED = 12;
 
-    /** Told of what the broker says. */
+    /** Receives the broker's methods. */
     public interface Listener {
         /**
-         * A method has come whole.
+         * A complete method has arrived.
          *
-         * @param content null when the method has none
+         * @param content null if the method has none
          */
         void received(int channel, Method method, @Nullable Content content);
     }
 
-    /** A message as it came. */
+    /** A received message. */
     public record Content(MessageProperties properties, String body) {}
 
     private final SimulatedNode node;
@@ -57,7 +57,8 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     private boolean decoding;
     private boolean closed;
 
-    // The content that is coming, one at a time: the broker never mixes those of two channels.
+    // The method whose content is arriving. There is only one, because the broker never interleaves the content of two
+    // channels.
     private @Nullable Method method;
     private @Nullable MessageProperties properties;
     private long bodyLeft;
@@ -118,12 +119,12 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         }
     }
 
-    /** Whether it would wait if it published now. */
+    /** Whether a publish would be blocked now. */
     public boolean mustWait() {
         return machine.isPaused() || !node.broker().backpressure().alarms().isEmpty();
     }
 
-    /** Whether the broker looks at nothing more of what it has sent, because it has published during an alarm. */
+    /** Whether the broker has stopped processing this client's input, because it has published during an alarm. */
     public boolean isHeldByAlarm() {
         return isWaiting() && !node.broker().backpressure().alarms().isEmpty();
     }
@@ -132,12 +133,12 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         return !closed && machine.isSuspended();
     }
 
-    /** Whether the broker has not understood all that it was told. */
+    /** Whether the broker has not yet processed all that this client has sent. */
     public boolean isWaiting() {
         return unread.isReadable();
     }
 
-    /** Hands on what the broker has said. */
+    /** Passes the broker's output to the listener. */
     public void listen() {
         while (out.isReadable() && reader.next(out)) {
             ByteBuf payload = out.slice(reader.payloadIndex(), reader.payloadLength());
@@ -184,7 +185,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         node.execute(loop, () -> loop.run(() -> machine.shutDown("closed by the test")));
     }
 
-    /** The connection breaks; what was said and not heard yet is lost. */
+    /** Breaks the connection. Data in flight is lost. */
     public void hangUp() {
         if (!closed) {
             closed = true;
@@ -217,7 +218,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     @Override
     public void close() {
-        if (!node.isBroken()) { // Else whoever waits for the disk is told so.
+        if (!node.isBroken()) { // If the store has failed, clients that wait for the disk get an error instead.
             throw new AssertionError("nothing here is a reason to close a connection");
         }
     }

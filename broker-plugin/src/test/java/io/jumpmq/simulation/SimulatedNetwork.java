@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * What is between nodes: one way from each to each other, that may be slow, and cut without the other way being. What is
- * {@linkplain #send sent} arrives in its order, as over TCP; single messages that are {@linkplain #post posted} may be lost,
- * doubled, or overtaken.
+ * The network between nodes. Each direction between two nodes may be slow, and may be cut independently of the other.
+ * Data that is {@linkplain #send sent} arrives in order, as over TCP. Messages that are {@linkplain #post posted} may
+ * be lost, duplicated or reordered.
  */
 public final class SimulatedNetwork {
     /**
-     * How bad it is.
+     * The rates of faults.
      *
-     * @param maxDelayMillis how long anything is on its way at most
-     * @param lossPercent how many of the posted messages never arrive
-     * @param duplicationPercent how many of them arrive twice
+     * @param maxDelayMillis the longest delay
+     * @param lossPercent the share of posted messages that never arrive
+     * @param duplicationPercent the share of them that arrive twice
      */
     public record Faults(int maxDelayMillis, int lossPercent, int duplicationPercent) {
         public static final Faults NONE = new Faults(0, 0, 0);
@@ -30,13 +30,13 @@ public final class SimulatedNetwork {
     private final Map<Way, Wire> wires = new HashMap<>();
     private Faults faults = Faults.NONE;
 
-    /** One without faults. */
+    /** Creates a network without faults. */
     public SimulatedNetwork(Simulation simulation, SplittableRandom random) {
         this.simulation = simulation;
         this.random = random;
     }
 
-    /** From now on, it is as bad as that. */
+    /** Sets the faults from now on. */
     public void faults(Faults newFaults) {
         faults = newFaults;
     }
@@ -45,16 +45,16 @@ public final class SimulatedNetwork {
     private final class Wire {
         private final Simulation.Actor inOrder = simulation.actor();
 
-        /** Each single message may take a way of its own. */
+        /** Delivers posted messages, each with its own delay. */
         private final Simulation.Actor single = simulation.actor();
 
-        /** What has come to where the way is cut. */
+        /** The data that waits at a cut. */
         private final Deque<Runnable> held = new ArrayDeque<>();
 
         private long lastDueMillis;
         private boolean cut;
 
-        /** What was sent in an earlier one never arrives. */
+        /** The number of the current connection. Data of an earlier one never arrives. */
         private int connection;
 
         void send(Runnable arrival) {
@@ -114,27 +114,27 @@ public final class SimulatedNetwork {
         return wires.computeIfAbsent(new Way(from, to), unused -> new Wire());
     }
 
-    /** Has something arrive after everything that was sent that way before; while the way is cut, it waits. */
+    /** Delivers an event after all that were sent in that direction before. It waits while the direction is cut. */
     public void send(int from, int to, Runnable arrival) {
         wire(from, to).send(arrival);
     }
 
-    /** Has something arrive by itself, or not at all. */
+    /** Delivers an event in any order, or loses it. */
     public void post(int from, int to, Runnable arrival) {
         wire(from, to).post(arrival);
     }
 
-    /** Nothing arrives that way any more. */
+    /** Cuts one direction. */
     public void cut(int from, int to) {
         wire(from, to).cut = true;
     }
 
-    /** What was sent that way and waits arrives, and what comes after. */
+    /** Ends a cut, and delivers the data that has waited. */
     public void heal(int from, int to) {
         wire(from, to).heal();
     }
 
-    /** The connection between two nodes breaks: what was sent and has not arrived is lost, both ways. */
+    /** Resets the connection between two nodes, which loses the data in flight in both directions. */
     public void reset(int one, int other) {
         wire(one, other).reset();
         wire(other, one).reset();

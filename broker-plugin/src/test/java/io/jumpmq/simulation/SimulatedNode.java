@@ -26,7 +26,7 @@ import java.util.function.Function;
 
 /** A whole broker without sockets, with the virtual host "/" and the user guest. Its loops and its storage's threads are actors. */
 public final class SimulatedNode {
-    /** So long a queue may hold a message back from the disk. */
+    /** The longest time that write-behind may hold a message back from the disk. */
     public static final long WRITE_BEHIND_MILLIS = 45;
 
     public static final String VHOST = "/";
@@ -37,12 +37,12 @@ public final class SimulatedNode {
             ServiceLoader.load(ExchangeType.class).stream().toList();
 
     /**
-     * What a node is made of.
+     * The configuration of a node.
      *
-     * @param loops beside that of the catalog
+     * @param loops the number of loops, without the catalog's
      * @param memoryBytes how much memory messages may take
      * @param connectionBytes how much of it connections may hold
-     * @param placement where queues run, of a node with these loops
+     * @param placement creates the queue placement for a node with these loops
      */
     public record Shape(
             int loops, long memoryBytes, long connectionBytes, Function<List<Loop>, QueuePlacement> placement) {
@@ -64,7 +64,7 @@ public final class SimulatedNode {
     private boolean isDiskPaced;
     private int pacedSteps;
 
-    /** Starts on what its storage has. */
+    /** Starts from the contents of its storage. */
     public SimulatedNode(Simulation simulation, NodeStorage storage, Shape shape) throws IOException {
         this.simulation = simulation;
         this.storage = storage;
@@ -146,7 +146,7 @@ public final class SimulatedNode {
         return loops;
     }
 
-    /** What no mistake of a client and no failure of a disk explains. */
+    /** The errors that neither a client's mistake nor a disk failure explains. */
     public List<Throwable> failures() {
         List<Throwable> all = new ArrayList<>(failures);
         all.addAll(storage.defects());
@@ -158,17 +158,17 @@ public final class SimulatedNode {
         return storage.isBroken() || restless;
     }
 
-    /** Whether it would go on, and only asks a disk that fails for room again and again. */
+    /** Whether the node never becomes idle, because it keeps retrying a full disk. */
     public boolean isRestless() {
         return restless && !storage.isBroken();
     }
 
-    /** Has something done by the thread of a loop. */
+    /** Runs a task on a loop's thread. */
     public void execute(Loop loop, Runnable task) {
         loopActors.get(loop.index()).execute(task);
     }
 
-    /** Has all queues let go of what they can, as when memory is short. */
+    /** Makes all queues page out, as when memory is short. */
     public void pageOut() {
         broker.queues().pageOut();
     }
@@ -177,7 +177,7 @@ public final class SimulatedNode {
         return simulation.nowMillis();
     }
 
-    /** The machine's clock jumps. The steady one follows only forward, as when a machine wakes up. */
+    /** Makes the system clock jump. The steady clock follows only forward jumps, as when a machine wakes from sleep. */
     public void jumpClock(long millis) {
         loopActors.forEach(actor -> actor.jumpClock(millis));
     }
@@ -211,7 +211,7 @@ public final class SimulatedNode {
         return simulation.step();
     }
 
-    /** Lets everything happen that can happen now. */
+    /** Runs all work that is due now. */
     public void settle() {
         expectRest(simulation.settle());
     }
@@ -230,7 +230,7 @@ public final class SimulatedNode {
         }
     }
 
-    /** Lets the loops do all that they can do, with now and then a bit of the storage's work. */
+    /** Runs the loops until they are idle, with occasional steps of the storage. */
     public void settleLoops() {
         while (loopActors.stream().anyMatch(Simulation.Actor::step)) {
             work();
@@ -243,7 +243,7 @@ public final class SimulatedNode {
         }
     }
 
-    /** Stops in order, whatever the storage has to do still. All clients are gone. */
+    /** Stops in an orderly way, after the storage has finished its work. All clients must have disconnected. */
     public void stop() throws IOException {
         settleLoops();
         awaitDeferredSettlements();
@@ -255,7 +255,9 @@ public final class SimulatedNode {
         kill();
     }
 
-    /** As a real node does, for a limited time: the store may have failed, or another node may not answer. */
+    /**
+     * Waits as a real node does, for a limited time, because the store may have failed or another node may not answer.
+     */
     private void awaitDeferredSettlements() {
         for (int step = 0;
                 step < 1_000 && broker.counters().deferredSettlements().sum() > 0;

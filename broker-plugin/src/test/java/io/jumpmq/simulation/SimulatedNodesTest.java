@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Many a {@link NodesStory}. */
+/** Runs {@link NodesStory} with many seeds. */
 class SimulatedNodesTest {
     @Test
-    void whatWasConfirmedIsAtItsQueuesHome() {
+    void confirmedMessagesAreInTheirQueues() {
         run(Seeds.from(1, 60));
     }
 
     @Test
     @Tag("long")
-    void whatWasConfirmedIsAtItsQueuesHomeInTheLongRun() {
+    void confirmedMessagesAreInTheirQueuesInTheLongRun() {
         run(Seeds.from(100_000, 10_000));
     }
 

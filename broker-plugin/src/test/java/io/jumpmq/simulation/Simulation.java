@@ -11,20 +11,20 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that happens, one step after the other on the caller's thread, and the time. A seed decides whose step comes next,
- * so that any step may be the last one before something breaks, and a seed tells the same story each time. Without a seed,
- * what was asked for first is done first.
+ * A deterministic scheduler with a virtual clock. It runs all actors one step at a time on the caller's thread. A seed
+ * chooses whose step comes next, so that a fault may strike after any step, and the same seed gives the same run.
+ * Without a seed, tasks run in the order of their submission.
  */
 public final class Simulation {
-    /** After so many steps at one moment, it does not come to rest. */
+    /** More steps than this at one moment count as an endless loop. */
     private static final int MAX_STEPS = 50_000;
 
-    /** What is carried from one file to another waits for its flush. */
+    /** Compaction waits for a flush between its steps, so an actor is idle only after this many steps without work. */
     private static final int IDLE_STEPS = 3;
 
-    /** What somebody's thread does of its own accord. */
+    /** Background work that an actor does without being given a task. */
     public interface Work {
-        /** Does a bit of it; false when there is nothing to do. */
+        /** Does one step, and returns false if there is nothing to do. */
         boolean step();
     }
 
@@ -44,12 +44,12 @@ public final class Simulation {
         this.nowMillis = nowMillis;
     }
 
-    /** One in which steps come in the order in which they were asked for. */
+    /** Creates a simulation that runs tasks in the order of their submission. */
     public static Simulation inOrder(long nowMillis) {
         return new Simulation(null, nowMillis);
     }
 
-    /** One in which anybody may be next. */
+    /** Creates a simulation in which the seed chooses the next actor. */
     public static Simulation anyOrder(SplittableRandom random, long nowMillis) {
         return new Simulation(random, nowMillis);
     }
@@ -63,7 +63,7 @@ public final class Simulation {
         return timers.size();
     }
 
-    /** Somebody who does one thing at a time, in the order in which it was asked for. */
+    /** A simulated thread, which runs its tasks one at a time and in order. */
     public final class Actor {
         private final ArrayDeque<Task> tasks = new ArrayDeque<>();
         private final @Nullable Work work;
@@ -76,19 +76,19 @@ public final class Simulation {
             this.work = work;
         }
 
-        /** Has something done in a step of its own. */
+        /** Runs a task in a step of its own. */
         public void execute(Runnable task) {
             if (!gone) {
                 tasks.add(new Task(asked++, task));
             }
         }
 
-        /** Has something done before all else that was asked for. */
+        /** Runs a task before all waiting ones. */
         void executeFirst(Runnable task) {
             tasks.addFirst(new Task(asked++, task));
         }
 
-        /** Has something done later; or in its turn, if it is due already. */
+        /** Runs a task after a delay, or in its turn if the delay is 0. */
         public Timer schedule(Runnable task, long delayMillis) {
             if (delayMillis <= 0 || gone) {
                 execute(task);
@@ -99,7 +99,7 @@ public final class Simulation {
             return () -> timers.remove(due);
         }
 
-        /** Does one thing; false when there is nothing to do. */
+        /** Runs one step, and returns false if there is nothing to do. */
         public boolean step() {
             if (paused) {
                 return false;
@@ -126,7 +126,7 @@ public final class Simulation {
             return next == null ? Long.MAX_VALUE : next.order;
         }
 
-        /** Does nothing any more, like a process that was killed. */
+        /** Stops the actor permanently, like a process that was killed. */
         public void leave() {
             gone = true;
             tasks.clear();
@@ -170,12 +170,12 @@ public final class Simulation {
         }
     }
 
-    /** Somebody who does what he is told. */
+    /** Creates an actor that only runs tasks. */
     public Actor actor() {
         return join(null);
     }
 
-    /** Somebody who also has work that nobody tells him to do. */
+    /** Creates an actor that also has background work. */
     public Actor actor(Work work) {
         return join(work);
     }
@@ -186,17 +186,17 @@ public final class Simulation {
         return actor;
     }
 
-    /** Something that happens once in so many times; never without a seed. */
+    /** Returns true with a probability of one in {@code times}; never without a seed. */
     public boolean oneIn(int times) {
         return pick(times) == 0 && random != null;
     }
 
-    /** One of so many; the first without a seed. */
+    /** Picks a number below {@code count}; 0 without a seed. */
     public int pick(int count) {
         return random == null ? 0 : random.nextInt(count);
     }
 
-    /** Somebody takes a step; false when nobody has anything to do. */
+    /** Runs one step of some actor, and returns false if all are idle. */
     public boolean step() {
         if (actors.isEmpty()) {
             return false;
@@ -224,9 +224,9 @@ public final class Simulation {
     }
 
     /**
-     * Lets everything happen that can happen now.
+     * Runs all work that is due now.
      *
-     * @return false when there is no end of it
+     * @return false if the work does not end
      */
     public boolean settle() {
         int idle = 0;
@@ -240,7 +240,7 @@ public final class Simulation {
     }
 
     /**
-     * Lets time pass, and then all happen that was to happen by then.
+     * Advances the clock, and runs all work that is due by then.
      *
      * @return as {@link #settle}
      */
@@ -265,7 +265,7 @@ public final class Simulation {
         }
     }
 
-    /** Time passes and nobody does anything, as when the whole process stands still. */
+    /** Advances the clock without running anything, as when the whole process is paused. */
     public void standStill(long millis) {
         nowMillis += millis;
     }

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What a channel in confirm mode has published and is to be answered, by the names of its messages. */
+/** The names of the messages that a channel in confirm mode has published, and that have no answer yet. */
 public final class UnconfirmedMessages {
     private final TreeMap<Long, String> names = new TreeMap<>();
     private long lastTag;
 
-    /** Names the next message: behind {@code publisher}, its place among those of that one. */
+    /** Names the next message: {@code publisher}, followed by its sequence number. */
     public String next(String publisher) {
         String name = publisher + "-" + ++lastTag;
         names.put(lastTag, name);
@@ -23,17 +23,17 @@ public final class UnconfirmedMessages {
         return names.isEmpty();
     }
 
-    /** The messages that are confirmed. */
+    /** Returns the confirmed messages. */
     public List<String> settle(Method.BasicAck ack) {
         return settle(ack.deliveryTag(), ack.multiple());
     }
 
-    /** The messages of which nobody knows where they are. */
+    /** Returns the nacked messages, whose outcome is unknown. */
     public List<String> settle(Method.BasicNack nack) {
         return settle(nack.deliveryTag(), nack.multiple());
     }
 
-    /** Answers may come in any order, since queues are near or far; each message has one. */
+    /** Answers may come in any order, since queues may be local or remote, but each message has exactly one. */
     private List<String> settle(long tag, boolean multiple) {
         Set<Long> settled = multiple ? Set.copyOf(names.headMap(tag, true).keySet()) : Set.of(tag);
         assertThat(names.keySet()).as("what is answered once").containsAll(settled);

@@ -1,4 +1,4 @@
-/** Whole nodes, what is between them and what is under them, on one thread, one clock and one seed. */
+/** Simulations of whole nodes with their network and disks, on one thread, one clock and one seed. */
 @NullMarked
 package io.jumpmq.simulation;
 

@@ -32,7 +32,7 @@ class FailureDetectorTest {
         detector.heard(from, new Heartbeat(List.of(lost), 0, true, null, 0));
     }
 
-    /** Time passes in which only C is heard. */
+    /** Advances the time while only C sends heartbeats. */
     private void run(long millis, boolean hasLeader) {
         for (long passed = 0; passed < millis; passed += 250) {
             nowMillis += 250;

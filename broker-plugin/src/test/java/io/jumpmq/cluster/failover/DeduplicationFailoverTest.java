@@ -119,7 +119,7 @@ class DeduplicationFailoverTest extends FailoverScenario {
         send(0, 16, MessageProperties.NONE);
         assertThat(take()).isEqualTo(numbers(5, 16));
 
-        send(0, 1); // Its confirm follows a flush of the deletions.
+        send(0, 1); // The confirm of this message follows a flush of the deletions.
         cluster.run(2_000);
         cluster.crash(THIRD);
         cluster.start(THIRD);

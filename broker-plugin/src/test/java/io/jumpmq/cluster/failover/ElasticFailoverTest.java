@@ -36,7 +36,7 @@ class ElasticFailoverTest extends FailoverScenario {
         cluster.run(50);
     }
 
-    /** Leaves a table that members who join afresh would not get. */
+    /** Produces an assignment table that differs from the one that newly joining members would get. */
     private void joinWithAHistory() {
         join("first", THIRD, Map.of("x-weight", 5));
         join("anonymous", STABLE, Map.of());
@@ -223,7 +223,8 @@ class ElasticFailoverTest extends FailoverScenario {
     @Test
     void aMessageThatTheNewLeaderLacksStillHoldsItsBucketAndCannotBeCommitted() {
         cluster.declareQuorum(Q, ELASTIC);
-        cluster.declare(STABLE, "busy", false, Map.of("x-queue-type", "quorum")); // So the third node takes over.
+        cluster.declare(
+                STABLE, "busy", false, Map.of("x-queue-type", "quorum")); // This makes the third node take over.
         RecordingClient holder = join("holder", STABLE, Map.of());
         holder.call(new Method.TxSelect(), Method.TxSelectOk.class);
         cluster.cut(LEADER, THIRD);

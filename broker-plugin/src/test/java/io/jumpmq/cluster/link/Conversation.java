@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Two ends of a link on one thread: a seed decides in what pieces bytes arrive, and who goes on next. */
+/** Both ends of a link on one thread. A seed decides in what pieces bytes arrive, and which end runs next. */
 final class Conversation {
     static final UUID CLUSTER = new UUID(7, 7);
     static final NodeIdentity ONE = node(1);
@@ -48,7 +48,7 @@ final class Conversation {
         return this;
     }
 
-    /** One between friends, open. */
+    /** Opens a link between two nodes that share a secret. */
     static Conversation open(long seed) {
         Conversation open = new Conversation(seed);
         open.begin(open.of(ONE, "secret"), open.of(TWO, "secret"), Service.QUEUES, TWO.node())
@@ -58,7 +58,7 @@ final class Conversation {
         return open;
     }
 
-    /** Lets everything arrive. */
+    /** Delivers all bytes in flight. */
     void run() {
         while (step()) {}
     }
@@ -93,7 +93,7 @@ final class Conversation {
         }
     }
 
-    /** One end: what it sends waits until it arrives. */
+    /** One end. Its output waits until the conversation delivers it. */
     final class End implements LinkOutput {
         final ByteBuf sent = Unpooled.buffer();
         final ByteBuf unread = Unpooled.buffer();

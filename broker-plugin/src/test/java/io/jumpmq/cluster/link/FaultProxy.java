@@ -27,21 +27,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands before a node's cluster port and does to connections what networks do: it delays, loses what then has to be sent again, cuts in one direction
- * or both, and breaks. Where it cuts, connections stay open at both ends, and what is sent waits, its end too.
+ * A proxy in front of a node's cluster port that injects network faults: delays, packet loss with retransmission, cuts
+ * in one or both directions, and resets. During a cut, connections stay open at both ends, and all data waits,
+ * including a close.
  *
- * <p>On Linux every address 127.x.x.x is this machine. So a node listens at {@code cluster.port = 127.0.0.1:25672} and tells the others
- * {@code cluster.host = 127.0.0.2}, where the proxy listens at the same port. It knows callers by the names that they say, which it can hear without TLS alone.
+ * <p>On Linux every address 127.x.x.x is this machine. So a node listens at {@code cluster.port = 127.0.0.1:25672} and
+ * advertises {@code cluster.host = 127.0.0.2}, where the proxy listens at the same port. The proxy identifies callers
+ * by the names in their handshakes, which it can read only without TLS.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // What fails shows as the end of a channel.
+@SuppressWarnings("FutureReturnValueIgnored") // A failure shows as the closing of a channel.
 public final class FaultProxy implements AutoCloseable {
-    /** When something is lost, so long passes until TCP sends it again. */
+    /** The time until TCP retransmits a lost packet. */
     private static final int RESENT_MILLIS = 200;
 
-    /** Who sends more has to wait. */
+    /** A sender that exceeds this must wait. */
     private static final int MAX_HELD_BYTES = 4 << 20;
 
-    /** Which way. */
+    /** The direction of a cut. */
     public enum Direction {
         TO_NODE,
         FROM_NODE
@@ -53,7 +55,7 @@ public final class FaultProxy implements AutoCloseable {
     private final InetSocketAddress node;
     private final Channel listener;
 
-    // All below belongs to the thread.
+    // The fields from here on belong to the proxy's thread.
     private final Set<Way> cuts = new HashSet<>();
     private final Set<Connection> connections = new HashSet<>();
     private final SplittableRandom random;
@@ -61,11 +63,11 @@ public final class FaultProxy implements AutoCloseable {
     private double lossPercent;
 
     /**
-     * A proxy without faults.
+     * Creates a proxy without faults.
      *
-     * @param address where others find the node; port 0 takes a free one
-     * @param node where it listens
-     * @param seed of what is lost
+     * @param address where other nodes connect; port 0 takes a free one
+     * @param node where the node listens
+     * @param seed chooses the lost packets
      */
     public FaultProxy(InetSocketAddress address, InetSocketAddress node, long seed) throws IOException {
         this.node = node;
@@ -101,7 +103,7 @@ public final class FaultProxy implements AutoCloseable {
                 .syncUninterruptibly();
     }
 
-    /** Nothing passes any more between the node and a caller, by its name. */
+    /** Cuts both directions between the node and the caller with this name. */
     public void cut(String caller) {
         change(() -> {
             for (Direction direction : Direction.values()) {
@@ -110,20 +112,20 @@ public final class FaultProxy implements AutoCloseable {
         });
     }
 
-    /** Nothing passes any more in one direction. */
+    /** Cuts one direction. */
     public void cut(String caller, Direction direction) {
         change(() -> cuts.add(new Way(caller, direction)));
     }
 
-    /** What waits passes, and what comes after it. */
+    /** Ends all cuts, and delivers the data that has waited. */
     public void mend() {
         change(cuts::clear);
     }
 
     /**
-     * From now on, everything takes longer.
+     * Delays all further data.
      *
-     * @param lossPercent how much of it is lost at first, and takes {@value #RESENT_MILLIS} ms more
+     * @param lossPercent the share that is lost at first, and takes {@value #RESENT_MILLIS} ms longer
      */
     public void slow(int delayMillis, double lossPercent) {
         change(() -> {
@@ -132,7 +134,7 @@ public final class FaultProxy implements AutoCloseable {
         });
     }
 
-    /** All connections break; new ones may come. */
+    /** Resets all connections. New ones are accepted. */
     public void reset() {
         change(() -> Set.copyOf(connections).forEach(Connection::close));
     }
@@ -151,7 +153,7 @@ public final class FaultProxy implements AutoCloseable {
         private final Pump there;
         private final Pump back;
 
-        /** What the caller has said, until that was its name. */
+        /** The caller's first bytes, until they contain its name. */
         private @Nullable ByteBuf introduction = Unpooled.buffer();
 
         private String name = "";
@@ -189,7 +191,7 @@ public final class FaultProxy implements AutoCloseable {
             while (in.readableBytes() > Frames.LENGTH_BYTES) {
                 int length = in.readInt();
                 if (length < 1 || length > Handshake.MAX_FRAME_BYTES) {
-                    introduction = null; // TLS, or no node.
+                    introduction = null; // The caller uses TLS, or is not a node.
                     return;
                 } else if (in.readableBytes() < length) {
                     return;
@@ -223,7 +225,7 @@ public final class FaultProxy implements AutoCloseable {
 
     /** One direction of a connection. */
     private final class Pump extends ChannelInboundHandlerAdapter {
-        /** Null content: the end. */
+        /** Null content stands for the close of the connection. */
         private record Held(@Nullable ByteBuf content, long dueNanos) {}
 
         private final Connection connection;

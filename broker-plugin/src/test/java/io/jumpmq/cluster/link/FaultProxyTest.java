@@ -12,10 +12,12 @@ import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Links when there is something between the nodes. */
+/** Links through a proxy that injects faults. */
 @Tag("slow")
 class FaultProxyTest {
-    /** The one who cannot be heard has no way to say goodbye; the others go on, and it is back soon after all is mended. */
+    /**
+     * The node that is cut off cannot say goodbye. The others continue, and it returns soon after the cut is mended.
+     */
     @Test
     void aPartitionIsNoticedAndMended() throws IOException {
         try (LinkedNodes nodes = new LinkedNodes()) {

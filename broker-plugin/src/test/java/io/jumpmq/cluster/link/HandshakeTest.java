@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who is let in, who is not, and what both ends are told. */
+/** Which nodes are admitted or refused, and which reason both ends get. */
 class HandshakeTest {
     private static final String SECRET = "the one that all nodes know";
     private static final NodeIdentity ONE = Conversation.ONE;
@@ -47,7 +47,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoKnowsTheSecretIsLetIn() {
+    void aNodeWithTheSecretIsAdmitted() {
         talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
         assertThat(caller.end).isNull();
         assertThat(caller.open().told).isEmpty();
@@ -56,7 +56,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoDoesNotKnowItIsRefusedAndBothEndsSayWhy() {
+    void aNodeWithoutTheSecretIsRefusedAndBothEndsSayWhy() {
         talk(conversation.of(ONE, "another"), with(TWO), Service.CONSENSUS, TWO.node());
         expectRefusal(Refusal.WRONG_SECRET, "different cluster secrets");
     }
@@ -71,7 +71,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoeverIsCalledHasToKnowItToo() {
+    void theCalledNodeMustKnowTheSecretToo() {
         Credentials trusting = new Credentials(() -> TWO, null, true, conversation.random.split());
         Credentials doubting = new Credentials(() -> ONE, ClusterSecret.of(SECRET), true, conversation.random.split());
         talk(doubting, trusting, Service.CONSENSUS, TWO.node());
@@ -81,7 +81,7 @@ class HandshakeTest {
     }
 
     @Test
-    void tlsBeginsBeforeAnybodySaysWhoHeIs() {
+    void tlsStartsBeforeEitherNodeSendsItsIdentity() {
         talk(conversation.of(ONE, null), conversation.of(TWO, null), Service.CONSENSUS, TWO.node());
         assertThat(caller.isSecure).isTrue();
         assertThat(called.isSecure).isTrue();
@@ -89,7 +89,7 @@ class HandshakeTest {
     }
 
     @Test
-    void tlsIsForAllOrForNobody() {
+    void bothEndsMustAgreeOnTls() {
         talk(conversation.of(ONE, null), with(TWO), Service.CONSENSUS, TWO.node());
         expectRefusal(Refusal.TLS_MISMATCH, "the connecting node uses inter-node TLS");
     }
@@ -101,7 +101,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoBelongsToNoClusterMayAskToJoinAndNothingElse() {
+    void aNodeWithoutAClusterMayOnlyAskToJoin() {
         talk(with(in(null, ONE)), with(TWO), Service.MEMBERS, null);
         assertThat(called.link).isNotNull();
 
@@ -118,7 +118,7 @@ class HandshakeTest {
     }
 
     @Test
-    void aNodeThatCallsItselfIsTold() {
+    void aNodeThatCallsItselfIsRefused() {
         talk(with(ONE), with(ONE), Service.MEMBERS, null);
         expectRefusal(Refusal.SELF, "connected to itself");
     }
@@ -140,20 +140,20 @@ class HandshakeTest {
     }
 
     @Test
-    void versionsThatHaveNoneInCommonSaySo() {
+    void nodesWithoutACommonVersionReportThat() {
         talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
         Conversation later = new Conversation(2);
         later.begin(later.of(ONE, SECRET), later.of(TWO, SECRET), Service.CONSENSUS, TWO.node());
-        int oldest = Frames.LENGTH_BYTES + 1 + 4; // Behind length, type and magic.
+        int oldest = Frames.LENGTH_BYTES + 1 + 4; // The field follows the length, the type and the magic number.
         later.caller.sent.setByte(oldest, 2).setByte(oldest + 1, 3);
         later.run();
         assertThat(later.caller.end().refusal()).isEqualTo(Refusal.INCOMPATIBLE_VERSION);
         assertThat(later.caller.end().reason()).contains("versions 2 to 3").contains("upgrade the older node");
     }
 
-    /** Everything that one end has said, and how the other one takes it when it is said again. */
+    /** Records all that one end has sent, and replays it to the other. */
     @Test
-    void whatWasOverheardIsOfNoUse() {
+    void aReplayedHandshakeIsRefused() {
         byte[] overheard = overhear(with(ONE), with(TWO));
         assertThat(new String(overheard, StandardCharsets.ISO_8859_1)).doesNotContain(SECRET);
 
@@ -171,7 +171,7 @@ class HandshakeTest {
         return Frames.LENGTH_BYTES + Unpooled.wrappedBuffer(overheard).readInt();
     }
 
-    /** What the caller says while both talk. */
+    /** Returns the bytes that the caller sends during a handshake. */
     private byte[] overhear(Credentials one, Credentials other) {
         conversation.begin(one, other, Service.CONSENSUS, TWO.node());
         ByteBuf all = Unpooled.buffer();
@@ -189,9 +189,9 @@ class HandshakeTest {
         return ByteBufUtil.getBytes(all);
     }
 
-    /** Somebody without the secret has the caller's own proof for his: he has heard it just now. */
+    /** A node without the secret returns the caller's own proof, which it has just received. */
     @Test
-    void aProofThatIsSentBackProvesNothing() {
+    void aReflectedProofIsRefused() {
         conversation.begin(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
         while (caller.sent.readableBytes() != Frames.LENGTH_BYTES + 1 + 32) {
             assertThat(conversation.step()).isTrue();

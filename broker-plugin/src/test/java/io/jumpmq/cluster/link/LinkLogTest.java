@@ -20,7 +20,7 @@ class LinkLogTest {
     }
 
     @Test
-    void whatStaysIsToldOnceInTenMinutes() {
+    void aLastingProblemIsLoggedOnceInTenMinutes() {
         int told = 0;
         for (int second = 0; second < 3_600; second++) {
             told += log.isNews("n2", refused, second * 1_000L) ? 1 : 0;
@@ -29,7 +29,7 @@ class LinkLogTest {
     }
 
     @Test
-    void anotherTroubleAndOneThatComesBackAreNews() {
+    void aDifferentOrRecurringProblemIsLoggedAtOnce() {
         assertThat(log.isNews("n2", refused, 0)).isTrue();
         assertThat(log.isNews("n3", refused, 0)).isTrue();
         assertThat(log.isNews("n2", new LinkException(Refusal.CLONE, "a copy"), 0))
@@ -41,7 +41,7 @@ class LinkLogTest {
     }
 
     @Test
-    void nonsenseIsNewOnceWhateverItSays() {
+    void malformedInputIsLoggedOnceWhateverItContains() {
         assertThat(log.isNews("10.0.0.9", new LinkException(Refusal.BAD_FRAME, "type 77"), 0))
                 .isTrue();
         assertThat(log.isNews("10.0.0.9", new LinkException(Refusal.BAD_FRAME, "type 78"), 0))

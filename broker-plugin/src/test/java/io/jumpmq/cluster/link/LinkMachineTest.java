@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Two ends of a link under all that can happen to it: pieces, cuts, garbage, silence. */
+/** Both ends of a link under fragmented input, cuts, garbage and silence. */
 class LinkMachineTest {
     private static final int SEEDS = 300;
 
@@ -43,7 +43,7 @@ class LinkMachineTest {
     }
 
     @Test
-    void aBadRecordEndsItsLaneAlone() {
+    void aBadRecordClosesOnlyItsLane() {
         Recorder one = open.caller.open();
         Recorder other = open.caller.open();
         open.run();
@@ -74,7 +74,7 @@ class LinkMachineTest {
     }
 
     @Test
-    void whatLaterVersionsSayIsIgnoredAndCounted() {
+    void framesOfLaterVersionsAreIgnoredAndCounted() {
         Recorder near = open.caller.open();
         open.run();
         open.caller.sent.writeInt(3).writeByte(FrameType.MIN_OPTIONAL + 5).writeShort(1);
@@ -90,7 +90,7 @@ class LinkMachineTest {
     }
 
     @Test
-    void aClosedLaneIsTheOnlyOneThatEnds() {
+    void closingALaneLeavesTheOthersOpen() {
         Recorder near = open.caller.open();
         Recorder other = open.caller.open();
         open.run();
@@ -117,11 +117,11 @@ class LinkMachineTest {
     }
 
     @Test
-    void silenceEndsALinkButNotOnesOwn() {
+    void thePeersSilenceClosesALinkButALocalPauseDoesNot() {
         Recorder near = open.caller.open();
         open.pass(60);
         assertThat(near.told).as("heartbeats keep it open").containsExactly("opened");
-        open.nowMillis += 60_000; // As when the process was stopped.
+        open.nowMillis += 60_000; // This simulates a stopped process.
         open.pass(1);
         assertThat(near.told).containsExactly("opened");
         for (int i = 0; i < 2; i++) {
@@ -136,7 +136,7 @@ class LinkMachineTest {
     }
 
     @Test
-    void aConnectionWithoutLanesIsGivenUp() {
+    void aConnectionWithoutLanesIsClosed() {
         Recorder near = open.caller.open();
         open.run();
         near.lane().close("done");
@@ -148,7 +148,7 @@ class LinkMachineTest {
     }
 
     @Test
-    void whoDoesNotReadIsGivenUp() {
+    void aPeerThatDoesNotReadIsDisconnected() {
         Recorder near = open.caller.open();
         open.run();
         open.caller.isStuck = true;
@@ -164,9 +164,9 @@ class LinkMachineTest {
         assertThat(open.caller.end().refusal()).isEqualTo(Refusal.UNSENT);
     }
 
-    /** After how many bytes the connection is cut, from the first to the last. */
+    /** Cuts the connection after each possible number of bytes. */
     @Test
-    void aCutAtAnyByteIsTheEndAndNothingElse() {
+    void aCutAtAnyByteOnlyClosesTheLink() {
         for (int cut = 0, length = Integer.MAX_VALUE; cut < length; cut++) {
             Conversation link = new Conversation(cut);
             Recorder near = new Recorder();
@@ -183,7 +183,7 @@ class LinkMachineTest {
                 }
                 Conversation.End from = link.caller.sent.isReadable() ? link.caller : link.called;
                 if (!from.sent.isReadable()) {
-                    length = cut; // All was said.
+                    length = cut; // All bytes were sent before the cut.
                     break;
                 }
                 (from == link.caller ? link.called : link.caller).receive(from.sent.readBytes(1));
@@ -199,9 +199,9 @@ class LinkMachineTest {
         }
     }
 
-    /** Whatever comes, the answer is an end in the protocol's own words, or to wait for more. */
+    /** For any input, the link either closes with a protocol error or waits for more. */
     @Test
-    void garbageEndsALinkAtMost() {
+    void garbageAtMostClosesTheLink() {
         int ended = 0;
         for (long seed = 0; seed < 20 * SEEDS; seed++) {
             Conversation link = new Conversation(seed);
@@ -222,7 +222,7 @@ class LinkMachineTest {
         assertThat(ended).isBetween(10 * SEEDS, 20 * SEEDS);
     }
 
-    /** Something quite wrong, or a frame of an existing type, or what was really sent with a bit turned over. */
+    /** Random bytes, a frame of an existing type, or real input with one bit flipped. */
     private static ByteBuf garbage(SplittableRandom random, ByteBuf sent) {
         int kind = random.nextInt(3);
         if (kind == 0 && sent.isReadable()) {

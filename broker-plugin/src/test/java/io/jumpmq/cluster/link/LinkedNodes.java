@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class LinkedNodes implements AutoCloseable {
     static final int LOOPS = 2;
 
-    /** Where each finds the others. */
+    /** The addresses of all nodes. */
     final Map<NodeId, Member> members = new ConcurrentHashMap<>();
 
     private final List<Node> nodes = new ArrayList<>();
     private final Queue<Throwable> defects = new ConcurrentLinkedQueue<>();
 
-    /** Starts one; port 0 takes a free one. */
+    /** Starts a node; port 0 takes a free one. */
     Node start(long id, int port, @Nullable String secret, @Nullable SSLContext tls) throws IOException {
         Node node = new Node(id, port, secret, tls);
         nodes.add(node);
@@ -48,7 +48,7 @@ final class LinkedNodes implements AutoCloseable {
         assertThat(defects).isEmpty();
     }
 
-    /** One that sends back what comes, and names the loop first. */
+    /** A node that echoes its input, after it has sent the name of its loop. */
     final class Node {
         final EventLoops loops = SpreadLoops.of(LOOPS, defects::add);
         final Incarnation self;

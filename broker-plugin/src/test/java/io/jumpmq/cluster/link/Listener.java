@@ -8,7 +8,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Hands what a lane tells over to the test's thread. */
+/** Passes a lane's events to the test's thread. */
 class Listener implements LaneHandler {
     final Queue<String> told = new ConcurrentLinkedQueue<>();
     volatile @Nullable Lane lane;

@@ -34,7 +34,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void lanesJoinTheLoopsThatWereNamed() throws IOException {
+    void lanesConnectTheRequestedLoops() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         for (int there = 0; there < LinkedNodes.LOOPS; there++) {
@@ -75,7 +75,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void whoKnowsNobodyCallsAnAddress() throws IOException {
+    void aNodeWithoutMembersConnectsByAddress() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         Listener near = new Listener();
@@ -87,7 +87,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void certificatesAloneLetANodeIn(@TempDir Path directory) throws Exception {
+    void certificatesAloneAdmitANode(@TempDir Path directory) throws Exception {
         TestCertificate authority = TestCertificate.authority(directory, "authority");
         TestCertificate signed = TestCertificate.of(directory, "node", 10).signedBy(authority, "localhost");
         Node one = nodes.start(1, 0, null, tls(signed, authority));
@@ -110,7 +110,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void aWrongSecretIsToldToWhoOpensALane() throws IOException {
+    void aWrongSecretIsReportedToTheLanesOpener() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "another", null);
         Listener near = new Listener();
@@ -152,7 +152,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void aNodeThatComesBackIsFoundByWhoGoesOnOpening() throws IOException {
+    void aPeerThatKeepsRetryingFindsANodeThatReturns() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         Listener near = new Listener() {
@@ -174,13 +174,13 @@ class NettyLinksTest {
         near.expect("opened");
     }
 
-    /** More than any buffer holds, there and back, by somebody who waits when he is told to. */
+    /** Sends more than any buffer holds, there and back, and obeys backpressure. */
     @Test
-    void muchArrivesInOrderAndLittleWaits() throws IOException {
+    void aLargeTransferArrivesInOrderWithBoundedBuffers() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         int count = 300;
-        int window = 90; // The other end echoes without waiting: it must never have more than a link holds.
+        int window = 90; // The other end echoes without backpressure, so the window must stay below a link's limit.
         class Flood extends Listener {
             int sent;
             final AtomicInteger received = new AtomicInteger();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Notes what a lane tells it, and cannot read "bad". It knows the extension 7. */
+/** Records a lane's events. It throws on the message "bad", and knows only the extension 7. */
 final class Recorder implements LaneHandler {
     static final int KNOWN_EXTENSION = 7;
 

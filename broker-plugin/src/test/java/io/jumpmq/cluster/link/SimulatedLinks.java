@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links of all nodes of a simulation, over its network: what is sent arrives in order or not at all. A way that is
- * {@linkplain SimulatedNetwork#cut cut} holds what goes there; when an end has heard nothing for {@link Links#SILENCE_MILLIS}, its lane is
- * closed, and the other end learns of it when something can reach it, or by the silence on its side. So a connection may be half open for a
- * while, as real ones are.
+ * The links of all nodes of a simulation, over its network. A message arrives in order or not at all. A {@linkplain
+ * SimulatedNetwork#cut cut} direction holds its messages. An end that has heard nothing for {@link
+ * Links#SILENCE_MILLIS} closes its lane, and the other end learns of that when it is reachable again, or by its own
+ * timeout. So a connection may be half open for a while, as real ones are.
  */
 public final class SimulatedLinks {
     private static final int HEARTBEAT_MILLIS = 1_000;
@@ -40,16 +40,16 @@ public final class SimulatedLinks {
     private final SimulatedNetwork network;
     private final SplittableRandom random;
 
-    /** By their places in the network. */
+    /** The nodes by their places in the network. */
     private final Map<Integer, Node> nodes = new TreeMap<>();
 
     private final List<Connection> connections = new ArrayList<>();
     private final List<RuntimeException> handlerFailures = new ArrayList<>();
 
     /**
-     * Links between nobody yet.
+     * Creates links without nodes.
      *
-     * @param random for pauses between attempts
+     * @param random chooses the pauses between attempts
      */
     public SimulatedLinks(Simulation simulation, SimulatedNetwork network, SplittableRandom random) {
         this.simulation = simulation;
@@ -58,9 +58,9 @@ public final class SimulatedLinks {
     }
 
     /**
-     * A node starts.
+     * Adds a node that starts.
      *
-     * @param place where it is in the network; its address is {@code node-}place, any port
+     * @param place its place in the network; its address is {@code node-}place, with any port
      */
     public Links join(int place, Incarnation self) {
         Node node = new Node(place, self);
@@ -70,12 +70,14 @@ public final class SimulatedLinks {
         return node;
     }
 
-    /** A node's process ends: it hears nothing any more, and the others of its end, where something can reach them. */
+    /**
+     * A node's process ends. It receives nothing more, and the other nodes learn of its end where they are reachable.
+     */
     public void leave(int place) {
         Node node = nodes.remove(place);
         if (node != null) {
             node.gone = true;
-            node.actor.leave(); // It opens nothing any more, however long ago it was to.
+            node.actor.leave(); // This also cancels the attempts that it had scheduled.
             for (Connection connection : List.copyOf(connections)) {
                 connection.processEnded(node);
             }
@@ -108,7 +110,7 @@ public final class SimulatedLinks {
         }
     }
 
-    /** All connections between two nodes break: what is on its way is lost. */
+    /** Resets all connections between two nodes, and loses what is in flight. */
     public void reset(int one, int other) {
         for (Connection connection : List.copyOf(connections)) {
             if (connection.isBetween(one, other)) {
@@ -122,7 +124,7 @@ public final class SimulatedLinks {
         return handlerFailures;
     }
 
-    /** How many lanes there are, half open ones among them. */
+    /** The number of lanes, including half-open ones. */
     public int open() {
         return connections.size();
     }
@@ -219,7 +221,7 @@ public final class SimulatedLinks {
         }
     }
 
-    /** That of one lane: real ones share some. */
+    /** The connection of one lane. Real lanes share connections. */
     private final class Connection {
         private final End caller;
         private final int callerPlace;
@@ -254,7 +256,9 @@ public final class SimulatedLinks {
                 End end = new End(node, loop, acceptor.accept(caller.node.self, loop), null);
                 called = end;
                 end.connect(this);
-                carry(calledPlace, () -> caller.open(node.self)); // Before all that the called end sends.
+                carry(
+                        calledPlace,
+                        () -> caller.open(node.self)); // This arrives before anything that the called end sends.
                 end.open(caller.node.self);
             });
         }
@@ -263,7 +267,7 @@ public final class SimulatedLinks {
             return peer instanceof NodeId id && !id.equals(node.self.node());
         }
 
-        /** Brings something from one place to the other, unless the connection is broken before. */
+        /** Delivers an event to the other end, unless the connection breaks first. */
         void carry(int from, Runnable arrival) {
             int to = from == callerPlace ? calledPlace : callerPlace;
             network.send(
@@ -343,8 +347,11 @@ public final class SimulatedLinks {
                 return;
             }
             long now = simulation.nowMillis();
-            heardMillis +=
-                    Math.max(0, now - tickedMillis - HEARTBEAT_MILLIS); // Whoever stood still cannot blame others.
+            heardMillis += Math.max(
+                    0,
+                    now
+                            - tickedMillis
+                            - HEARTBEAT_MILLIS); // A pause of this process must not count as the peer's silence.
             tickedMillis = now;
             if (now - heardMillis >= Links.SILENCE_MILLIS) {
                 over("nothing heard for " + Links.SILENCE_MILLIS + " ms");
@@ -386,7 +393,7 @@ public final class SimulatedLinks {
             }
         }
 
-        /** Runs the handler: what it throws ends the lane. */
+        /** Runs the handler, and closes the lane if it throws. */
         private void guarded(Runnable call) {
             loop.run(() -> {
                 try {
@@ -460,7 +467,7 @@ public final class SimulatedLinks {
                 }
                 ByteBuf arrived = Unpooled.wrappedBuffer(bytes);
                 other.guarded(() -> arrival.accept(other, arrived));
-                arrived.release(); // Whoever keeps it without a copy finds out.
+                arrived.release(); // Releasing the buffer exposes a handler that keeps it without a copy.
             });
         }
 

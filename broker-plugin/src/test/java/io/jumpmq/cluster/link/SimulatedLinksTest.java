@@ -79,7 +79,7 @@ class SimulatedLinksTest {
     }
 
     @Test
-    void whatTheHandlerThrowsEndsTheLaneAtBothEnds() {
+    void aHandlersExceptionClosesTheLaneAtBothEnds() {
         open();
         near.lane().send(Recorder.text("bad"));
         near.lane().send(Recorder.text("never read"));
@@ -89,7 +89,7 @@ class SimulatedLinksTest {
     }
 
     @Test
-    void aWayThatIsCutIsNoticedBySilence() {
+    void aCutIsDetectedByTheSilenceTimeout() {
         open();
         network.cut(0, 1);
         near.lane().send(Recorder.text("held"));
@@ -101,7 +101,7 @@ class SimulatedLinksTest {
     }
 
     @Test
-    void aProcessThatEndsIsNoticedAtOnceAndItsNextLifeIsAnother() {
+    void aProcessThatEndsIsNoticedAtOnceAndRestartsAsANewIncarnation() {
         open();
         links.leave(0);
         pass(1);
@@ -113,7 +113,7 @@ class SimulatedLinksTest {
     }
 
     @Test
-    void whoeverTriesAgainAtOnceIsSlowedDown() {
+    void immediateRetriesAreDelayed() {
         links.leave(1);
         int[] attempts = new int[1];
         class Stubborn implements LaneHandler {

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AwaitedTest {
     @ParameterizedTest
     @CsvSource({"0, 1, 0", "1, 2, 1", "3, 3, 2", "1000, 11, 512", "2147483647, 32, 1073741824"})
-    void unconfirmedMessagesAreToldToAPowerOfTwo(int unconfirmed, int sent, int read) {
+    void theNumberOfUnconfirmedMessagesIsRoundedToAPowerOfTwo(int unconfirmed, int sent, int read) {
         assertThat(Awaited.of(unconfirmed)).isEqualTo(sent);
         assertThat(Awaited.unconfirmed(sent)).isEqualTo(read);
     }

@@ -67,14 +67,14 @@ class ClusterQueuesTest {
     }
 
     @Test
-    void queuesRunAtHome() {
+    void aQueueRunsOnItsLeadersNode() {
         assertThat(published(port("transient", false, TestIds.NODE))).isEqualTo(PublishOutcome.ACCEPTED);
         assertThat(published(port("durable", true, TestIds.NODE))).isEqualTo(PublishOutcome.ACCEPTED);
         assertThat(published(port("far", true, ELSEWHERE))).isEqualTo(PublishOutcome.UNREACHABLE);
     }
 
     @Test
-    void onlyWhatWasRecordedOutlivesAnIncarnation() {
+    void onlyDurableQueuesSurviveARestart() {
         assertThat(published(port("durable", true, EARLIER))).isEqualTo(PublishOutcome.ACCEPTED);
         assertThat(published(port("transient", false, EARLIER))).isEqualTo(PublishOutcome.UNREACHABLE);
     }
@@ -96,7 +96,7 @@ class ClusterQueuesTest {
     }
 
     @Test
-    void whoeverAsksAQueueThatNobodyReachesIsAnswered() {
+    void aRequestToAnUnreachableQueueIsAnswered() {
         QueuePort far = port("far", true, ELSEWHERE);
         Loop loop = node.loops().get(0);
         List<Object> answers = new ArrayList<>();

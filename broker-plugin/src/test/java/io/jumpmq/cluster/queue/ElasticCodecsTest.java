@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What elastic queues add to the lanes arrives, and the records of other queues stay as earlier releases read them. */
+/**
+ * The fields that elastic queues add survive a round trip, and the records of other queues keep the encoding that
+ * earlier releases read.
+ */
 class ElasticCodecsTest {
     private static final Message MESSAGE =
             BasicFormat.INSTANCE.message("", new byte[0], MessageProperties.NONE, new byte[1]);

@@ -66,7 +66,7 @@ class LeaderNodeTest {
         public void open(String host, int port, Loop loop, LaneHandler handler) {}
     }
 
-    /** The first batch of a lane, up to what its one report says. */
+    /** The first batch of a lane, up to the content of its only report. */
     private ByteBuf batch(Report report) {
         ByteBuf out = Unpooled.buffer().writeBoolean(true).writeLong(1).writeLong(TestIds.NODE.number());
         Numbers.REPORTS.write(out, report);
@@ -74,7 +74,7 @@ class LeaderNodeTest {
     }
 
     @Test
-    void aLoopHasALaneBeforeItIsToldOfTheFirstQueue() {
+    void aLoopGetsALaneBeforeItLearnsOfTheFirstQueue() {
         assertThat(lanes).isEmpty();
         assertThat(peer.lane(node.loops().get(1))).isNotNull();
         node.settle();
@@ -94,7 +94,7 @@ class LeaderNodeTest {
     }
 
     @Test
-    void anAlarmOutlivesALaneThatDidNotTellOfIt() {
+    void anAlarmSurvivesTheLossOfALaneThatDidNotReportIt() {
         node.settle();
         ByteBuf alarm = batch(Report.CONGESTION);
         Wire.writeString(alarm, "low on disk");

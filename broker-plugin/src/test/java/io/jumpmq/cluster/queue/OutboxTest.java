@@ -42,7 +42,7 @@ class OutboxTest {
 
     OutboxTest() throws IOException {}
 
-    /** A lane to some life of the receiver, which takes so many messages before it has to be asked again. */
+    /** A lane to one incarnation of the receiver. It accepts a number of messages, and then stops being writable. */
     private final class TestLane implements Lane {
         private final Incarnation peer;
         private int room;
@@ -133,7 +133,7 @@ class OutboxTest {
     }
 
     @Test
-    void whatFollowsAGapIsNotTaken() {
+    void aBatchAfterAGapIsRejected() {
         inRound(() -> outbox.open(new TestLane(RECEIVER, 9)));
         inRound(() -> write(1, new byte[1]));
         inRound(() -> write(2, new byte[1]));
@@ -176,7 +176,7 @@ class OutboxTest {
     }
 
     @Test
-    void aBodyForManyQueuesTravelsAFewTimes() {
+    void aBodyForManyQueuesIsSentOnlyAFewTimes() {
         MessageWriter writer = new MessageWriter();
         MessageReader reader = new MessageReader(List.of(BasicFormat.INSTANCE));
         ByteBuf wire = Unpooled.buffer();

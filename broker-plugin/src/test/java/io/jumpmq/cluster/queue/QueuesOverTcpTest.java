@@ -118,7 +118,7 @@ class QueuesOverTcpTest {
         assertThat(defects).isEmpty();
     }
 
-    /** Publishes as fast as it is answered, with so many on their way. */
+    /** Publishes as fast as confirms arrive, with a fixed number in flight. */
     private static final class Publisher {
         private final Loop loop;
         private final QueuePort queue;
@@ -152,7 +152,7 @@ class QueuesOverTcpTest {
         }
     }
 
-    /** Acknowledges all, and expects those of each publisher in their order. */
+    /** Acknowledges every message, and checks the order of each publisher's messages. */
     private final class Consumer implements Subscriber {
         private final Loop loop;
         private final QueuePort queue;

@@ -29,7 +29,7 @@ class CatchUpRateTest {
         "a queue that outgrows its copy, 256, 300, 8, 1",
         "a stall, 256, 0, 10000, 100"
     })
-    void thePauseFollowsTheDurationOfARead(String what, long kibibytes, long growth, long readMillis, long pause) {
+    void thePauseGrowsWithTheDurationOfARead(String what, long kibibytes, long growth, long readMillis, long pause) {
         CatchUpRate rate = new CatchUpRate();
         rate.limit(1_000_000_000);
         rate.sent(kibibytes << 10, growth << 10, readMillis * 1_000_000, 0);

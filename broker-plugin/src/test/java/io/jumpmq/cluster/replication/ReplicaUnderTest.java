@@ -69,7 +69,7 @@ final class ReplicaUnderTest {
             throws IOException {
         id = NodeId.of(1, number);
         disks = SimulatedDisks.of(id);
-        store = disks.open(simulation, Duration.ofHours(1)); // Only then can a test hold its flushes.
+        store = disks.open(simulation, Duration.ofHours(1)); // With interval flushing, a test can delay the flushes.
         QueuePlacement placement = new QueuePlacement() {
             @Override
             public void attach(QueueContext attached) {

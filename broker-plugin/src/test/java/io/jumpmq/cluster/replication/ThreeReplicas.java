@@ -38,7 +38,7 @@ abstract class ThreeReplicas {
         List<ReplicaSet.Candidate> candidates = List.of();
 
         ReplicaSet withInSync(ReplicaUnderTest... inSync) {
-            version += 10; // Above those that a node's own catalog has decided meanwhile.
+            version += 10; // This skips the versions that a node's own catalog has decided meanwhile.
             return new ReplicaSet(
                     List.of(a.inGeneration(1), b.inGeneration(1), c.inGeneration(generationOfC)),
                     leader,
