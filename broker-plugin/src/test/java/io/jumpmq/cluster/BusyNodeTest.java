@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.BrokerListener;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
@@ -13,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A node applies one log entry for a long time, while the other nodes go on. */
+/** A node is busy for a long time, as with one large log entry, while the other nodes go on. */
 class BusyNodeTest extends ReplicationScenario {
     private void stallLeader(long millis) {
         leader.pause(true);
@@ -93,6 +94,33 @@ class BusyNodeTest extends ReplicationScenario {
         start(3);
         importOnSlowLeader(1, 2_500);
         assertThat(cluster.leader(queue)).isNotSameAs(leader);
+    }
+
+    @Test
+    void aLeaderWhoseLoopIsBusyIsNotTakenForOneWithASlowDisk() throws IOException {
+        start(3);
+        faults.stallDisk(leader);
+        QueueClient publisher = send(follower);
+        cluster.run(500);
+
+        // The store's report of the flush waits for 4 s behind these messages, while timers and links get their turns.
+        Loop loop = leader.broker().broker().queues().loopOf(leader.broker().vhost().requireQueue(queue.name));
+        for (int i = 1; i <= 40 * 64; i++) {
+            loop.submit(millis -> stallLoop(loop, millis), i % 64 == 0 ? 100 : 0);
+        }
+        faults.healDisk(leader);
+        awaitConfirms(publisher);
+        cluster.run(1_000);
+
+        assertThat(cluster.leader(queue)).isSameAs(leader);
+    }
+
+    private void stallLoop(Loop loop, long millis) {
+        if (millis > 0) {
+            leader.broker().pause(loop, true);
+            cluster.brokers.run(millis);
+            leader.broker().pause(loop, false);
+        }
     }
 
     private long availabilityVersion() {

@@ -53,6 +53,11 @@ final class HandOver {
     /** When the next attempt began to wait for dead letters; 0 if it is not waiting. */
     private long waitsSinceMillis;
 
+    /** The last mark that may have taken the store itself too long to flush. */
+    private long overdueMark;
+
+    private boolean isConfirmingOverdue;
+
     HandOver(ReplicaLoop shared, Leadership leadership, Serving serving) {
         this.shared = shared;
         this.leadership = leadership;
@@ -150,12 +155,29 @@ final class HandOver {
                 || leadership.safety().flushedHere() >= oldest.number()
                 || shared.runningMillis() - oldest.millis() < SLOW_MILLIS) {
             return;
+        } else if (overdueMark != oldest.number()) {
+            confirmOverdue(oldest);
+            return;
         }
         for (FollowerSession follower : leadership.sessions()) {
             if (isReady(set, follower.node()) && follower.flushed() >= oldest.number()) {
                 leadership.proposals().propose(set, Kind.HAND_OVER, follower.node());
                 return;
             }
+        }
+    }
+
+    /** On a busy loop, the store's report of the flush may be waiting in the mailbox. This check queues behind it. */
+    private void confirmOverdue(Safety.Mark mark) {
+        if (!isConfirmingOverdue) {
+            isConfirmingOverdue = true;
+            shared.loop.submit(
+                    overdue -> {
+                        isConfirmingOverdue = false;
+                        overdueMark = overdue.number();
+                        leadership.review();
+                    },
+                    mark);
         }
     }
 }
