@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.BrokerListener;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.runtime.ReplicationStatus;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -22,6 +26,19 @@ class BusyNodeTest extends ReplicationScenario {
         leader.pause(false);
     }
 
+    private static List<Command> declarations(int queues, ClusteredNode via, FieldTable arguments) {
+        return IntStream.range(0, queues)
+                .<Command>mapToObj(i -> new Command.DeclareQueue(
+                        VHOST,
+                        "imported" + i,
+                        true,
+                        false,
+                        false,
+                        arguments,
+                        via.broker().broker().operator()))
+                .toList();
+    }
+
     private void importOnSlowLeader(int queues, long millisEach) {
         leader.broker().broker().listen(new BrokerListener() {
             @Override
@@ -29,16 +46,7 @@ class BusyNodeTest extends ReplicationScenario {
                 stallLeader(millisEach);
             }
         });
-        List<Command> commands = IntStream.range(0, queues)
-                .<Command>mapToObj(i -> new Command.DeclareQueue(
-                        VHOST,
-                        "imported" + i,
-                        true,
-                        false,
-                        false,
-                        FieldTable.EMPTY,
-                        follower.broker().broker().operator()))
-                .toList();
+        List<Command> commands = declarations(queues, follower, FieldTable.EMPTY);
         CompletableFuture<?> answer = follower.broker().broker().commands().administer(commands);
         cluster.await("the import", answer::isDone);
         cluster.run(3_000);
@@ -104,7 +112,8 @@ class BusyNodeTest extends ReplicationScenario {
         cluster.run(500);
 
         // The store's report of the flush waits for 4 s behind these messages, while timers and links get their turns.
-        Loop loop = leader.broker().broker().queues().loopOf(leader.broker().vhost().requireQueue(queue.name));
+        Loop loop =
+                leader.broker().broker().queues().loopOf(leader.broker().vhost().requireQueue(queue.name));
         for (int i = 1; i <= 40 * 64; i++) {
             loop.submit(millis -> stallLoop(loop, millis), i % 64 == 0 ? 100 : 0);
         }
@@ -113,6 +122,28 @@ class BusyNodeTest extends ReplicationScenario {
         cluster.run(1_000);
 
         assertThat(cluster.leader(queue)).isSameAs(leader);
+    }
+
+    @Test
+    void theReplicasOfALargeImportStartInSeveralTurns() throws IOException {
+        start(3);
+        ReplicationStatus replication =
+                leader.broker().broker().queues().placement().replication();
+        long before = replication.totals().leaderChanges();
+        Set<Long> started = new TreeSet<>();
+        List<Command> commands = declarations(200, leader, FieldTable.of(Map.of("x-queue-type", "quorum")));
+
+        CompletableFuture<?> answer = leader.broker().broker().commands().administer(commands);
+        for (int round = 0; round < 100 && !started.contains(200L); round++) {
+            cluster.brokers.runPartly(0);
+            for (int steps = 0; steps < 50_000 && leader.broker().step(); steps++) {
+                started.add(replication.totals().leaderChanges() - before);
+            }
+        }
+
+        cluster.await("the import", answer::isDone);
+
+        assertThat(started).contains(0L, 200L).hasSizeGreaterThan(4);
     }
 
     private void stallLoop(Loop loop, long millis) {

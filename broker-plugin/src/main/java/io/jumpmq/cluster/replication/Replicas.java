@@ -143,11 +143,12 @@ public final class Replicas implements ReplicationStatus {
         }
     }
 
+    /** Each action is submitted singly, so that a loop serves its links and clients while it starts thousands of replicas. */
     private void afterFlush(LocalReplica replica, Runnable action) {
         if (afterFlush.isEmpty()) {
             catalogLoop.send(catalogLoop, Replicas::flushCatalog, this);
         }
-        afterFlush.add(() -> catalogLoop.send(replica.loop(), Runnable::run, action));
+        afterFlush.add(() -> replica.loop().submit(Runnable::run, action));
     }
 
     private void flushCatalog() {
