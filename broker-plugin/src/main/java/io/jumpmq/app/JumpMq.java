@@ -106,7 +106,7 @@ public final class JumpMq implements AutoCloseable {
         }
         certificates
                 .start(); // Start watching now: the node may wait long for its peers, and its certificate may be the
-                          // reason.
+        // reason.
         RunningBroker started;
         try {
             started = run(wanted);
@@ -395,7 +395,7 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** Which pages of other origins may use the HTTP API; none by default. */
+        /** Sets which web pages of other origins may use the HTTP API; none by default. */
         public Builder cors(Cors newCors) {
             cors = newCors;
             return this;

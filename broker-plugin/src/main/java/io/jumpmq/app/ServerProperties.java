@@ -43,7 +43,7 @@ final class ServerProperties {
         Map<String, Object> properties = new LinkedHashMap<>();
         properties.put("capabilities", FieldTable.of(capabilities));
         properties.put("cluster_name", node.clusterName());
-        properties.put("node", node.name()); // RabbitMQ's AMQP 1.0 client requires it.
+        properties.put("node", node.name()); // RabbitMQ's AMQP 1.0 client requires this property.
         properties.put("product", "JumpMQ");
         properties.put("version", node.settings().rabbitMqVersion());
         properties.put("product_version", ProductVersion.get());

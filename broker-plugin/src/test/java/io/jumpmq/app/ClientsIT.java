@@ -228,7 +228,7 @@ class ClientsIT {
         assertThat(run(command)).contains("sending rate avg", "receiving rate avg");
     }
 
-    /** What Spring's listener containers call. */
+    /** The message listener that Spring's containers call. */
     public static final class Listener {
         private final List<String> seen = new java.util.concurrent.CopyOnWriteArrayList<>();
 

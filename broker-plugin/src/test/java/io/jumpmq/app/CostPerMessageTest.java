@@ -81,7 +81,7 @@ class CostPerMessageTest {
         }
     }
 
-    /** What all of the broker's threads have done so far. */
+    /** The work that all of the broker's threads have done so far. */
     private record Work(long allocatedBytes, long sleeps, long calls, long writtenBytes) {
         static Work now(Broker broker) throws IOException {
             ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

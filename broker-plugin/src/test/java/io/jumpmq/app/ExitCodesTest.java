@@ -126,7 +126,8 @@ class ExitCodesTest {
         return Pattern.compile("^  (\\w+)(.*)$", Pattern.MULTILINE)
                 .matcher(run("ctl", "help").out())
                 .results()
-                .filter(verb -> !List.of("hash_password", "version").contains(verb.group(1))) // They need no broker.
+                .filter(verb ->
+                        !List.of("hash_password", "version").contains(verb.group(1))) // These verbs need no broker.
                 .map(verb -> DynamicTest.dynamicTest(verb.group(1), () -> {
                     List<String> line = new ArrayList<>(List.of("ctl", verb.group(1)));
                     line.addAll(arguments(verb, definitions));

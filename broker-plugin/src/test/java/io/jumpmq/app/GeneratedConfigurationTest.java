@@ -178,7 +178,7 @@ class GeneratedConfigurationTest {
         return start(ordinal, host, environment);
     }
 
-    /** That chart starts each pod when the one before it is ready, also after a restart of all. */
+    /** Bitnami's chart starts each pod when the previous one is ready, also after a restart of all pods. */
     @Test
     void bitnamisPodsStartOneByOne() throws Exception {
         write("cookie", "a cookie that all pods share");

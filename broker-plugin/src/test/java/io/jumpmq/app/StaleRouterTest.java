@@ -214,7 +214,7 @@ class StaleRouterTest extends RouterScenario {
 
         for (int i = 0; i < 400; i++) {
             if (i == 200) {
-                // It follows the refused messages on their lane, and waits neither for them nor for the catalog.
+                // This message follows the refused ones on their lane, and waits neither for them nor for the catalog.
                 Channel other = channel.getConnection().createChannel();
                 other.confirmSelect();
                 other.basicPublish("", type + "-other", MessageProperties.PERSISTENT_BASIC, new byte[1]);

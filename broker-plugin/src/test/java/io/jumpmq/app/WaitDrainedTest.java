@@ -76,7 +76,7 @@ class WaitDrainedTest {
 
     private void ack(GetResponse message) throws Exception {
         channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
-        channel.messageCount("old"); // Follows the acknowledgement to the queue.
+        channel.messageCount("old"); // This request reaches the queue after the acknowledgement.
     }
 
     @Test

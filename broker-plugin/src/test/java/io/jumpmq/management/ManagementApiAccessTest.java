@@ -142,7 +142,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
         String user = user("management");
         api.post("users/bulk-delete", "{\"users\":[\"" + user + "\",\"" + Api.unique("none") + "\"]}")
                 .expect(expected(400, 204));
-        // RabbitMQ deletes those that it finds.
+        // RabbitMQ deletes the users that exist.
         api.get("users/" + user).expect(Api.isRabbitMq() ? 404 : 200);
     }
 

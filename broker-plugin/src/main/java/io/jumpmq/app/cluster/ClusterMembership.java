@@ -77,7 +77,7 @@ public final class ClusterMembership implements Membership {
     private final CompletableFuture<@Nullable Void> caughtUp = new CompletableFuture<>();
     private volatile boolean closed;
 
-    /** Null while the node starts, and without a secret to seal gossip with. */
+    /** Serves the routers. It is null while the node starts, and if there is no secret to protect gossip with. */
     private volatile @Nullable RouterHost routers;
 
     /**
@@ -161,7 +161,7 @@ public final class ClusterMembership implements Membership {
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
-        queues.serve(broker, self.name()); // Before any link opens, since the peer then opens its lanes.
+        queues.serve(broker, self.name()); // This must precede any link, since a peer opens its lanes at once.
         begun.complete(null);
         BlockingCall.onLoop(catalogLoop, () -> {
             node.share(broker);

@@ -425,7 +425,7 @@ public final class AccessResources {
         return Answer.put(isNew);
     }
 
-    /** The patterns in {@code configure}, {@code write} and {@code read}. */
+    /** Reads a permission from the patterns in {@code configure}, {@code write} and {@code read}. */
     public static Permission permission(Fields fields) {
         try {
             return Permission.of(

@@ -38,7 +38,7 @@ public final class BindingResources {
     /** How a properties_key may appear in a path, in order of precedence. */
     private static final List<UnaryOperator<String>> KEY_SPELLINGS = List.of(
             key -> key,
-            key -> URLDecoder.decode(key, UTF_8), // The client did not escape it again for the path.
+            key -> URLDecoder.decode(key, UTF_8), // For clients that did not escape the key again for the path.
             key -> key.replace("%2A", "*")); // Release 755b374 did not escape '*', and tools have stored its keys.
 
     private final Node node;

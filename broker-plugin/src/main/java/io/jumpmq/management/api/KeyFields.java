@@ -39,7 +39,7 @@ final class KeyFields {
         }
     }
 
-    /** Null if the key is not UTF-8 or has control characters, so that an operator could not type it. */
+    /** A key as text; null if it is not UTF-8 or has control characters, so that an operator could not type it. */
     static @Nullable String text(byte[] key) {
         String text = new String(key, UTF_8);
         return Arrays.equals(text.getBytes(UTF_8), key) && text.chars().noneMatch(Character::isISOControl)

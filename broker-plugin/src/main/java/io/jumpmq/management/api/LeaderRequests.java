@@ -65,7 +65,7 @@ final class LeaderRequests {
         };
     }
 
-    /** Empty while the queue's leader is changing. */
+    /** Runs a request on the queue's leader. The result is empty while the leader is changing. */
     private Optional<Answer> runOnLeader(String name, BiFunction<Call, QueueRecord, Answer> handler, Call call) {
         QueueRecord queue = QueueSelection.named(call);
         Optional<Answer> answer = node.broker().queues().runs(queue)
@@ -88,7 +88,7 @@ final class LeaderRequests {
         return result;
     }
 
-    /** Empty if this node does not lead the queue. */
+    /** Runs a request on this node. The result is empty if this node does not lead the queue. */
     private Optional<Answer> runHere(BiFunction<Call, QueueRecord, Answer> handler, Call call, QueueRecord queue) {
         try {
             return node.broker().queues().runs(queue) ? Optional.of(handler.apply(call, queue)) : Optional.empty();

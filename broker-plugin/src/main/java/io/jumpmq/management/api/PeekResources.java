@@ -136,7 +136,7 @@ final class PeekResources {
                 QueueResources.message(new OperatorChannel.Got(message, false, 0), true, MAX_PAYLOAD_BYTES);
         map.remove("redelivered");
         map.remove("message_count");
-        map.put("sequence", Long.toString(position)); // As text, since it may exceed the precision of JavaScript.
+        map.put("sequence", Long.toString(position)); // A string, since the number may exceed JavaScript's precision.
         return map;
     }
 }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * the first refused message, and the next leader continues from there.
  */
 final class RedriveBatch {
-    /** Well below the time that a forwarding node waits for the answer. */
+    /** A batch's time limit, well below the time that a forwarding node waits for the response. */
     private static final long MAX_MILLIS = 1_000;
 
     private record QueueKey(String queue, ByteBuffer key) {}
@@ -55,7 +55,7 @@ final class RedriveBatch {
     private final Fields cursor;
     private final Map<QueueKey, Sent> inFlight = new LinkedHashMap<>();
 
-    /** Why a queue gets no more messages, by its name. */
+    /** Why a target queue gets no more messages, by the queue's name. */
     private final Map<String, String> blocked = new TreeMap<>();
 
     private final Map<String, Integer> returnedByQueue = new TreeMap<>();

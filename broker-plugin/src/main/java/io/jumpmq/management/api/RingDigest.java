@@ -27,7 +27,7 @@ final class RingDigest {
                     RingState<RingMember> state = router.state();
                     long digest = known.computeIfAbsent(state, Rings::digest);
                     digests.put(state, digest);
-                    // An odd factor loses no bits.
+                    // Multiplying by an odd number loses no bits of the digest.
                     sum += digest * (2L * List.of(vhost.name(), exchange.name()).hashCode() + 1);
                     count++;
                 }

@@ -66,7 +66,7 @@ final class RingDrainResources {
                 .askLarge("/rings/{vhost}/{exchange}/drained", Call::visibleVhost, this::drained);
     }
 
-    // Marks.
+    // Fetching the marks.
 
     private Answer marks(Call call) {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
@@ -130,7 +130,7 @@ final class RingDrainResources {
         return Answer.of(answered(asked));
     }
 
-    // Progress.
+    // Polling the progress.
 
     private Answer drained(Call call) {
         RingResources.router(call);

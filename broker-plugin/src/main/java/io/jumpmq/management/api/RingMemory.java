@@ -14,7 +14,7 @@ import java.util.Set;
 
 /** Reserves the memory for a request about a ring. A small request can describe millions of buckets or flows. */
 final class RingMemory {
-    /** A reference in the new ring, and one in the index that changes it. */
+    /** Each bucket needs a reference in the new ring, and one in the index that is used to change it. */
     private static final long BYTES_PER_BUCKET = 8;
 
     private static final long BYTES_PER_FLOW = 450;

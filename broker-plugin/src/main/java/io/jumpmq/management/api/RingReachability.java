@@ -38,7 +38,7 @@ public final class RingReachability {
     private final Node node;
     private final ReplicaHealth health;
 
-    /** By virtual host and source exchange; loaded on demand. */
+    /** The bindings by virtual host and source exchange, loaded on demand. */
     private final Map<String, Map<String, List<Change.BindingAdded>>> bindings = new HashMap<>();
 
     private final Map<ExchangeRecord, String> exchanges = new HashMap<>();

@@ -8,7 +8,7 @@ import java.util.List;
 final class VotingNote {
     private VotingNote() {}
 
-    /** Empty when there is nothing to explain. */
+    /** The note for these members; empty if there is nothing to explain. */
     static String of(List<MemberState> members) {
         List<String> learners = members.stream()
                 .filter(state -> state.role() == MemberState.Role.LEARNER)

@@ -74,7 +74,7 @@ final class DefinitionImport {
     /** The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too. */
     private final Set<List<String>> skipped = new HashSet<>();
 
-    /** The policies of the file that order rings. */
+    /** The file's policies that make rings ordered. */
     private final List<Command.SetPolicy> ordering = new ArrayList<>();
 
     /** The elements of the file's policies, by virtual host. */

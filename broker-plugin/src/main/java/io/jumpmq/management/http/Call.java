@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers gives a header's raw value by name, or null if it is missing
  * @param memory the request's reservation, which it increases before it builds anything large
  */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
+@SuppressWarnings("ArrayRecordComponent") // Calls are never compared.
 public record Call(
         Broker broker,
         Cluster cluster,

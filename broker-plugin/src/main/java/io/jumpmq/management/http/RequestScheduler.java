@@ -114,7 +114,7 @@ public final class RequestScheduler {
         return Thread.currentThread().isInterrupted() ? null : startNext();
     }
 
-    /** As {@link HttpThreads#stop}. */
+    /** Stops the threads, as {@link HttpThreads#stop} does. */
     public void stop() {
         HttpThreads.stop(pool);
     }

@@ -80,7 +80,7 @@ public final class Routes {
         return add(Methods.DELETE, path, withoutBody(answer, false, true));
     }
 
-    /** A deletion whose body says what to delete. */
+    /** Adds a DELETE route whose body says what to delete. */
     public Routes delete(String path, Consumer<Call> gate, Function<Call, Answer> answer) {
         return add(Methods.DELETE, path, new Route(gate, SMALL_BODY, false, true, answer));
     }
