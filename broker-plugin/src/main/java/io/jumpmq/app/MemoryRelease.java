@@ -3,6 +3,8 @@ package io.jumpmq.app;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -16,6 +18,9 @@ import org.slf4j.LoggerFactory;
  * Returns to the system the memory that the start or a burst has left. The heap shrinks only after a collection of
  * all of it, which a quiet node never needs, and the C library keeps what the JIT compilers have freed. The collection
  * waits for a lull. If it would stop the node, it is skipped while much of the heap is in use.
+ *
+ * <p>G1 lets garbage fill half of its large initial heap before it marks the old generation. This class therefore also
+ * starts a concurrent collection, under any load, whenever the old generation has doubled.
  */
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
@@ -35,6 +40,18 @@ final class MemoryRelease {
     /** When queues hold so much less than they did, a backlog is gone. */
     private static final long DRAINED_BYTES = 24 << 20;
 
+    /** Less growth of the old generation is not worth a concurrent collection. */
+    private static final long PROMOTED_BYTES = 48 << 20;
+
+    /** G1 notices a new interval for periodic collections within a second. */
+    private static final long COMPACTION_LOOK_MILLIS = 1_500;
+
+    /** A smaller change of the old generation does not show a compaction, or load. */
+    private static final long NOTABLE_BYTES = 2 << 20;
+
+    /** G1 reports its usage in whole regions, so only this many still looks in a row show that a node is idle. */
+    static final int IDLE_LOOKS = 6;
+
     /** With less allocated between two looks, hardly any client is at work. */
     private static final long STILL_BYTES = 512 << 10;
 
@@ -42,6 +59,10 @@ final class MemoryRelease {
     private static final long MAX_USED_BYTES = 256L << 20;
 
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
+    private static final List<MemoryPoolMXBean> OLD_GENERATION = ManagementFactory.getMemoryPoolMXBeans().stream()
+            .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
+            .toList();
+    private static final String PERIODIC_MILLIS = "G1PeriodicGCInterval";
     private static final String MIN_FREE = "MinHeapFreeRatio";
     private static final String MAX_FREE = "MaxHeapFreeRatio";
     private static final String FREE_PERCENT_AT_REST = "20";
@@ -49,9 +70,16 @@ final class MemoryRelease {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     private final boolean isConcurrent;
-    private Heap last = new Heap(0, 0, 0, 0);
+    private Heap last = new Heap(0, 0, 0, 0, 0);
     private long settledBytes;
+    private long settledOldBytes;
+    private long mostUsedBytes;
     private long mostHeldBytes;
+
+    /** The smallest size of the old generation since the last explicit collection, which estimates what is live. */
+    private long leastOldBytes;
+
+    private int stillLooks;
     private int looks;
     private int lulls;
     private long periodBegan;
@@ -61,17 +89,22 @@ final class MemoryRelease {
      * The heap at one look.
      *
      * @param collections since the start
-     * @param bytes what it takes of the machine's memory
+     * @param oldBytes what is used in the old generation
+     * @param bytes what is committed
      * @param heldBytes what messages take of it
      */
-    record Heap(long collections, long usedBytes, long bytes, long heldBytes) {
+    record Heap(long collections, long usedBytes, long oldBytes, long bytes, long heldBytes) {
         static Heap now(LongSupplier heldBytes) {
             MemoryUsage usage = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
             long collections = 0;
             for (GarbageCollectorMXBean collector : COLLECTORS) {
                 collections += collector.getCollectionCount();
             }
-            return new Heap(collections, usage.getUsed(), usage.getCommitted(), heldBytes.getAsLong());
+            long oldBytes = 0;
+            for (MemoryPoolMXBean pool : OLD_GENERATION) {
+                oldBytes += pool.getUsage().getUsed();
+            }
+            return new Heap(collections, usage.getUsed(), oldBytes, usage.getCommitted(), heldBytes.getAsLong());
         }
     }
 
@@ -88,19 +121,35 @@ final class MemoryRelease {
     }
 
     private static boolean collectsConcurrently() {
-        HotSpotDiagnosticMXBean options = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-        return Stream.of("UseG1GC", "ExplicitGCInvokesConcurrent")
-                .allMatch(name -> Boolean.parseBoolean(options.getVMOption(name).getValue()));
+        return Stream.of("UseG1GC", "ExplicitGCInvokesConcurrent", "G1PeriodicGCInvokesConcurrent")
+                        .allMatch(name -> Boolean.parseBoolean(option(name)))
+                && !Boolean.parseBoolean(option("DisableExplicitGC"));
+    }
+
+    private static String option(String name) {
+        return options().getVMOption(name).getValue();
+    }
+
+    private static HotSpotDiagnosticMXBean options() {
+        return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     }
 
     private void run(LongSupplier heldBytes) {
         try {
             while (true) {
                 Thread.sleep(LOOK_MILLIS);
-                if (isDue(Heap.now(heldBytes))) {
-                    shrinkHeap();
+                Heap heap = Heap.now(heldBytes);
+                if (isDue(heap)) {
+                    boolean isCompact = shrinkHeap(heldBytes);
                     trimNativeHeap();
                     settled(Heap.now(heldBytes));
+                    if (!isCompact) {
+                        settledOldBytes = 0; // It tries again when the node is idle.
+                    }
+                } else if (hasDoubled(heap)) {
+                    // A heap that shrank now would grow again at once, and move the young generation to new pages.
+                    collect(option(MIN_FREE), "100");
+                    collected(Heap.now(heldBytes));
                 }
             }
         } catch (InterruptedException e) {
@@ -108,20 +157,53 @@ final class MemoryRelease {
         }
     }
 
-    /** Under load the heap has room to spare, which saves collections; now it keeps little. With none, the next clients would wait for all of it to be collected again. */
-    private static void shrinkHeap() {
-        HotSpotDiagnosticMXBean options = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-        String min = options.getVMOption(MIN_FREE).getValue();
-        String max = options.getVMOption(MAX_FREE).getValue();
-        keepFree(options, FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
-        System.gc();
-        keepFree(options, min, max);
+    /**
+     * Leaves the heap a little free space. With none, the next clients would wait for another collection of all of it.
+     * Returns false if new load has interrupted the compaction.
+     */
+    private boolean shrinkHeap(LongSupplier heldBytes) throws InterruptedException {
+        collect(FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
+        if (!isConcurrent || Heap.now(heldBytes).oldBytes < PROMOTED_BYTES) {
+            return true;
+        }
+        if (!compact(heldBytes)) {
+            return false;
+        }
+        collect(FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
+        return true;
     }
 
-    private static void keepFree(HotSpotDiagnosticMXBean options, String minPercent, String maxPercent) {
-        options.setVMOption(MIN_FREE, "0"); // Java lets it be above the other at no time.
-        options.setVMOption(MAX_FREE, maxPercent);
-        options.setVMOption(MIN_FREE, minPercent);
+    /**
+     * A concurrent collection frees only the regions without live objects. G1 compacts the others in its next short
+     * pauses, which an idle node never has. Periodic collections supply them for as long as that frees memory.
+     * Returns false if the old generation has grown instead.
+     */
+    private static boolean compact(LongSupplier heldBytes) throws InterruptedException {
+        String interval = option(PERIODIC_MILLIS);
+        options().setVMOption(PERIODIC_MILLIS, "20");
+        long freed;
+        do {
+            long before = Heap.now(heldBytes).oldBytes;
+            Thread.sleep(COMPACTION_LOOK_MILLIS);
+            freed = before - Heap.now(heldBytes).oldBytes;
+        } while (freed >= NOTABLE_BYTES);
+        options().setVMOption(PERIODIC_MILLIS, interval);
+        return freed > -NOTABLE_BYTES;
+    }
+
+    /** Collects the whole heap, and resizes it so that its free part is within these bounds. */
+    private static void collect(String minFreePercent, String maxFreePercent) {
+        String min = option(MIN_FREE);
+        String max = option(MAX_FREE);
+        keepFree(minFreePercent, maxFreePercent);
+        System.gc();
+        keepFree(min, max);
+    }
+
+    private static void keepFree(String minPercent, String maxPercent) {
+        options().setVMOption(MIN_FREE, "0"); // Java lets it be above the other at no time.
+        options().setVMOption(MAX_FREE, maxPercent);
+        options().setVMOption(MIN_FREE, minPercent);
     }
 
     private static void trimNativeHeap() {
@@ -137,16 +219,36 @@ final class MemoryRelease {
         }
     }
 
-    /** Whether it is time to shrink the heap: in a lull if it has grown, and at the first standstill behind a backlog. */
+    /**
+     * Whether it is time to shrink the heap: in a lull if it has grown, at the first standstill after a backlog, and
+     * when the node is idle after much has reached G1's old generation.
+     */
     boolean isDue(Heap heap) {
         countLulls(heap.collections);
         boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
         last = heap;
-        boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && lulls > 0;
+        stillLooks = isStill ? Math.min(stillLooks + 1, IDLE_LOOKS) : 0;
+        // G1 also commits memory that it never uses, and that takes none of the machine's.
+        mostUsedBytes = Math.max(mostUsedBytes, heap.usedBytes);
+        boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && mostUsedBytes >= settledBytes && lulls > 0;
+        boolean hasPromoted = isConcurrent
+                && stillLooks == IDLE_LOOKS
+                && heap.oldBytes >= settledOldBytes + settledOldBytes / 4 + PROMOTED_BYTES;
         mostHeldBytes = Math.max(mostHeldBytes, heap.heldBytes);
         boolean hasDrained = mostHeldBytes - heap.heldBytes >= DRAINED_BYTES;
         boolean isShortPause = isConcurrent || heap.usedBytes <= MAX_USED_BYTES;
-        return (hasGrown || hasDrained) && (isStill || lulls >= LONG_LULL) && isShortPause;
+        return (hasGrown || hasPromoted || hasDrained) && (isStill || lulls >= LONG_LULL) && isShortPause;
+    }
+
+    /** Whether the old generation needs a concurrent collection, although the node may be busy. */
+    boolean hasDoubled(Heap heap) {
+        leastOldBytes = Math.min(leastOldBytes, heap.oldBytes);
+        return isConcurrent && heap.oldBytes >= 2 * leastOldBytes + PROMOTED_BYTES;
+    }
+
+    /** An explicit collection has ended. */
+    void collected(Heap heap) {
+        leastOldBytes = heap.oldBytes;
     }
 
     private void countLulls(long collections) {
@@ -164,7 +266,10 @@ final class MemoryRelease {
 
     /** The heap has shrunk. */
     void settled(Heap heap) {
+        collected(heap);
         settledBytes = heap.bytes;
+        settledOldBytes = heap.oldBytes;
+        mostUsedBytes = 0;
         mostHeldBytes = heap.heldBytes;
         periodBegan = heap.collections;
         looks = 0;

@@ -152,7 +152,8 @@ class LauncherOptionsTest {
         "-Xms1g, HeapSize",
         "-Xmn1g, NewSize",
         "-XX:NewRatio=3, NewSize",
-        "-XX:MaxGCPauseMillis=10, MaxGCPauseMillis"
+        "-XX:MaxGCPauseMillis=100, Pause",
+        "-XX:GCPauseIntervalMillis=200, Pause"
     })
     void theUsersOptionsWinOnALargeMachine(String option, String omitted) throws Exception {
         measureWithRealJava();

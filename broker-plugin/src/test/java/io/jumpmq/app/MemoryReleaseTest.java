@@ -23,9 +23,10 @@ class MemoryReleaseTest {
         for (int i = 0; i < recent.length; i++) {
             total += recent[i];
             for (int look = 0; look < MemoryRelease.LOOKS_PER_PERIOD; look++) {
-                if (release.isDue(new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, heap, 0))) {
+                if (release.isDue(
+                        new Heap(total, ((long) i * MemoryRelease.LOOKS_PER_PERIOD + look) * MIB, 0, heap, 0))) {
                     heap = SMALL;
-                    release.settled(new Heap(total, 0, heap, 0));
+                    release.settled(new Heap(total, 0, 0, heap, 0));
                     over.add(i);
                 }
             }
@@ -35,7 +36,7 @@ class MemoryReleaseTest {
 
     private static MemoryRelease settledAt(long heapBytes) {
         MemoryRelease release = new MemoryRelease(false);
-        release.settled(new Heap(0, 0, heapBytes, 0));
+        release.settled(new Heap(0, 0, 0, heapBytes, 0));
         return release;
     }
 
@@ -43,8 +44,8 @@ class MemoryReleaseTest {
     @Test
     void whatABacklogTookGoesBackAtTheFirstStandstillAndOnce() {
         MemoryRelease release = settledAt(GROWN);
-        release.settled(new Heap(0, GROWN, GROWN, 32 * MIB));
-        Heap drained = new Heap(1, GROWN, GROWN, 0);
+        release.settled(new Heap(0, GROWN, 0, GROWN, 32 * MIB));
+        Heap drained = new Heap(1, GROWN, 0, GROWN, 0);
         assertFalse(release.isDue(drained));
         assertTrue(release.isDue(drained));
         release.settled(drained);
@@ -57,8 +58,39 @@ class MemoryReleaseTest {
     void aLargeHeapIsCollectedOnlyIfTheNodeKeepsRunning() {
         for (boolean isConcurrent : List.of(false, true)) {
             MemoryRelease release = new MemoryRelease(isConcurrent);
-            release.isDue(new Heap(1, 4096 * MIB, 8192 * MIB, 4000 * MIB));
-            assertEquals(isConcurrent, release.isDue(new Heap(1, 4096 * MIB, 8192 * MIB, 0)));
+            release.isDue(new Heap(1, 4096 * MIB, 0, 8192 * MIB, 4000 * MIB));
+            assertEquals(isConcurrent, release.isDue(new Heap(1, 4096 * MIB, 0, 8192 * MIB, 0)));
+        }
+    }
+
+    private static Heap withOld(long collections, long oldMib) {
+        return new Heap(collections, oldMib * MIB, oldMib * MIB, 3000 * MIB, 0);
+    }
+
+    @Test
+    void aBusyNodeCollectsConcurrentlyWhenTheOldGenerationHasDoubled() {
+        MemoryRelease release = new MemoryRelease(true);
+        release.collected(withOld(1, 300));
+        assertFalse(release.hasDoubled(withOld(2, 600)));
+        assertFalse(release.hasDoubled(withOld(3, 100)));
+        assertFalse(release.hasDoubled(withOld(4, 240)));
+        assertTrue(release.hasDoubled(withOld(5, 250)));
+        assertFalse(new MemoryRelease(false).hasDoubled(withOld(5, 250)));
+    }
+
+    @Test
+    void whatAnImportPromotedIsCompactedOnceWhenTheNodeIsIdle() {
+        MemoryRelease release = new MemoryRelease(true);
+        for (int look = 0; look < MemoryRelease.IDLE_LOOKS; look++) {
+            assertFalse(release.isDue(withOld(50, 400)));
+        }
+        assertTrue(release.isDue(withOld(50, 400)));
+
+        release.settled(new Heap(50, 160 * MIB, 160 * MIB, 200 * MIB, 0));
+
+        // G1 has committed more memory since, but does not use it.
+        for (int look = 0; look < 6 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
+            assertFalse(release.isDue(withOld(50, 170)));
         }
     }
 
@@ -66,7 +98,7 @@ class MemoryReleaseTest {
     void aBacklogThatStaysIsNoReason() {
         MemoryRelease release = settledAt(GROWN);
         for (int burst = 1; burst <= 100; burst++) {
-            Heap full = new Heap(32L * burst, GROWN, GROWN, 32 * MIB);
+            Heap full = new Heap(32L * burst, GROWN, 0, GROWN, 32 * MIB);
             assertFalse(release.isDue(full));
             assertFalse(release.isDue(full));
         }
@@ -75,7 +107,7 @@ class MemoryReleaseTest {
     @Test
     void aBurstThatLeftLittleTakesAWholePeriodOfStandstill() {
         MemoryRelease release = settledAt(SMALL);
-        Heap grown = new Heap(100, SMALL, 2 * SMALL, 0);
+        Heap grown = new Heap(100, SMALL, 0, 2 * SMALL, 0);
         for (int look = 1; look < 2 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
             assertFalse(release.isDue(grown));
         }
