@@ -1,6 +1,6 @@
 #!/bin/bash
 # The pauses of a node with the launcher's defaults, while unacknowledged messages fill its heap and are then replaced.
-# They must fit below the watermark, so the machine needs more than five times as much memory.
+# The watermark is raised to make room for them, and the machine needs five times as much memory.
 #
 #   pauses.sh [GIGABYTES [MESSAGE_BYTES]]
 #
@@ -8,6 +8,7 @@
 # shellcheck source=/dev/null
 . "$(dirname "$0")/brokers.sh"
 
+export JUMPMQ_VM_MEMORY_HIGH_WATERMARK_RELATIVE=0.8
 JUMPMQ_JAVA_OPTS="${JUMPMQ_JAVA_OPTS:-} -Xlog:gc,safepoint:file=$folder/gc-%p.log::filecount=0" begin_alone
 log=$folder/gc-$(cat "$folder/n$alone.pid").log
 java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN -XX:+UseSerialGC \

@@ -1,19 +1,23 @@
 package io.jumpmq.bench;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DeliverCallback;
+import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
  * The client of {@code pauses.sh}. Its consumer leaves the newest messages unacknowledged, so the broker cannot page
- * them out, and each survives into the old generation. Arguments: URI, the gigabytes to hold, the message size.
+ * them out, and each survives into the old generation. The payload is a header, because a queue releases the bodies of
+ * its deliveries. Arguments: URI, the gigabytes to hold, the payload's size.
  */
 public final class LiveHeap {
-    private static final int OVERHEAD_BYTES = 160;
+    private static final int OVERHEAD_BYTES = 200;
     private static final int IN_FLIGHT_BYTES = 4 << 20;
     private static final int ACK_BATCH = 16;
 
@@ -22,8 +26,11 @@ public final class LiveHeap {
     public static void main(String[] args) throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(args[0]);
-        byte[] body = new byte[Integer.parseInt(args[2])];
-        int footprint = body.length + OVERHEAD_BYTES;
+        byte[] payload = new byte[Integer.parseInt(args[2])];
+        AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
+                .headers(Map.of("payload", payload))
+                .build();
+        int footprint = payload.length + OVERHEAD_BYTES;
         long held = (Long.parseLong(args[1]) << 30) / footprint;
         Semaphore window = new Semaphore(1 + IN_FLIGHT_BYTES / footprint);
         try (Connection consuming = factory.newConnection();
@@ -43,7 +50,8 @@ public final class LiveHeap {
                 if (!window.tryAcquire(1, TimeUnit.MINUTES)) {
                     throw new TimeoutException("no delivery for a minute: the messages may exceed the watermark");
                 }
-                publisher.basicPublish("", queue, null, body);
+                ByteBuffer.wrap(payload).putLong(sent); // The broker keeps equal headers only once.
+                publisher.basicPublish("", queue, properties, new byte[0]);
             }
         }
     }

@@ -10,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -22,15 +23,21 @@ final class LightConnection {
     private static final int HEADER_BYTES = 7;
     private static final int CHANNEL = 1;
 
+    /** The Java client's default. Without it, a client that the listen backlog has dropped could wait for minutes. */
+    private static final int HANDSHAKE_MILLIS = 10_000;
+
     private final Socket socket;
 
     LightConnection(SocketFactory sockets, int port) throws IOException {
-        socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port);
+        socket = sockets.createSocket();
         try {
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), HANDSHAKE_MILLIS);
+            socket.setSoTimeout(HANDSHAKE_MILLIS);
             socket.setTcpNoDelay(true);
             socket.setSoLinger(true, 0); // Otherwise closed sockets would keep most local ports for a minute.
             logIn();
             call(CHANNEL, new AMQImpl.Channel.Open(""), AMQP.Channel.OpenOk.class);
+            socket.setSoTimeout(0);
         } catch (IOException e) {
             socket.close();
             throw e;
