@@ -37,7 +37,6 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel.
 public final class AmqpServer implements BrokerListener, ClientConnections, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpServer.class);
-    private static final int BACKLOG = 1024;
 
     /** The most reads of one socket per poll, each of up to 64 kB. With more, publishers would outrun consumers. */
     private static final int READS_PER_TURN = 2;
@@ -109,7 +108,6 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
         ChannelFuture bound = new ServerBootstrap()
                 .group(loops.group())
                 .channel(EventLoops.serverChannel())
-                .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(

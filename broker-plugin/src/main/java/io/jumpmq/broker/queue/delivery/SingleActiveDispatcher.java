@@ -1,8 +1,8 @@
 package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.log.QueueEntry;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 public final class SingleActiveDispatcher implements Dispatcher {
     private final boolean allowsTakeover;
 
-    /** In the order in which they came. */
-    private final List<QueueConsumer> all = new ArrayList<>();
+    /** By priority, and then in the order in which they came. */
+    private final RoundRobin all = new RoundRobin();
 
     private @Nullable QueueConsumer active;
 
@@ -24,23 +24,21 @@ public final class SingleActiveDispatcher implements Dispatcher {
 
     @Override
     public void add(QueueConsumer consumer) {
-        all.add(consumer);
+        all.enter(consumer);
+        all.join(consumer);
         choose();
     }
 
     @Override
     public void remove(List<QueueConsumer> leaving) {
-        all.removeAll(leaving);
+        leaving.forEach(all::exit);
         active = leaving.contains(active) ? null : active;
         choose();
     }
 
     /** The best consumer is the first of those with the highest priority. */
     private void choose() {
-        QueueConsumer best = null;
-        for (QueueConsumer consumer : all) {
-            best = best == null || consumer.priority() > best.priority() ? consumer : best;
-        }
+        QueueConsumer best = all.first();
         QueueConsumer current = active == null ? best : active;
         active = current;
         challenger =
