@@ -121,7 +121,7 @@ class EffectsTest {
                         LETTERING,
                         settings -> String.valueOf(settings.deadLetterRoutingKey()),
                         "key",
-                        "conformance.DeadLetterTest#aDeadLetterWithoutARouteIsLostOtherwise"));
+                        "conformance.DeadLetterTest#anUnroutableAtMostOnceDeadLetterIsDropped"));
         effects.put(
                 "x-dead-letter-strategy",
                 new Effect(
@@ -129,7 +129,7 @@ class EffectsTest {
                         SAFE_LETTERING,
                         QueueSettings::deadLettersAtLeastOnce,
                         true,
-                        "conformance.DeadLetterTest#whatMustNotGetLostWaitsForItsTarget"));
+                        "conformance.DeadLetterTest#anAtLeastOnceDeadLetterWaitsForItsTarget"));
         effects.put(
                 "x-delivery-limit",
                 new Effect(
@@ -207,7 +207,7 @@ class EffectsTest {
             "target-group-size", "broker.catalog.ReplicaDecisionsTest#theLargerOfTargetArgumentAndPolicyCounts",
             "member-placement-tag", "broker.catalog.ZonesTest#*",
             "queue-leader-locator", "broker.catalog.QueueLocatorTest#*",
-            "queue-master-locator", "broker.catalog.QueueLocatorTest#aPolicySpreadsThoseThatSayNothing");
+            "queue-master-locator", "broker.catalog.QueueLocatorTest#aPolicySpreadsQueuesWithoutALocatorArgument");
 
     @Test
     void everyArgumentOfAQueueIsListed() {
@@ -285,12 +285,12 @@ class EffectsTest {
     }
 
     private static final Map<String, String> EXCHANGE_ARGUMENTS = Map.of(
-            "alternate-exchange", "conformance.RoutingTest#anAlternateExchangeCatchesWhatIsNotRouted",
+            "alternate-exchange", "conformance.RoutingTest#anAlternateExchangeGetsUnroutableMessages",
             "hash-header", "conformance.ConsistentHashTest#aHeaderOrAPropertyIsHashedInstead",
-            "x-hash-on", "conformance.ConsistentHashTest#anArgumentHasASecondName",
+            "x-hash-on", "conformance.ConsistentHashTest#argumentAliasesAreAccepted",
             "hash-property", "conformance.ConsistentHashTest#aHeaderOrAPropertyIsHashedInstead",
             "hash-algorithm", "conformance.ConsistentHashTest#theRabbitmqAlgorithmPlacesEveryKeyAsRabbitmqDoes",
-            "x-algorithm", "conformance.ConsistentHashTest#anArgumentHasASecondName");
+            "x-algorithm", "conformance.ConsistentHashTest#argumentAliasesAreAccepted");
 
     @Test
     void everyArgumentOfAnExchangeIsListed() {
@@ -306,10 +306,10 @@ class EffectsTest {
             "priority", "conformance.ConsumerTest#aPriorityQueueServesTheHighestFirst",
             "correlationId", "conformance.UniformityTest#byCorrelationId",
             "replyTo", "conformance.DirectReplyToTest#aReplyComesStraightToTheChannelThatAsked",
-            "expiration", "conformance.ExpiryTest#aMessageMayExpireOfItself",
+            "expiration", "conformance.ExpiryTest#aMessageExpiresByItsOwnExpiration",
             "messageId", "conformance.UniformityTest#byMessageId",
             "timestamp", "conformance.UniformityTest#byTimestamp",
-            "userId", "conformance.MessageTest#anotherUsersNameIsRefused");
+            "userId", "conformance.MessageTest#anotherUsersIdIsRefused");
 
     private static final Set<String> CARRIED = Set.of("contentType", "contentEncoding", "type", "appId", "clusterId");
 
@@ -320,13 +320,13 @@ class EffectsTest {
         assertThat(MessageProperties.class.getRecordComponents())
                 .extracting(RecordComponent::getName)
                 .containsExactlyInAnyOrderElementsOf(listed);
-        requireTest("conformance.MessageTest#allPropertiesComeBack");
+        requireTest("conformance.MessageTest#allPropertiesArriveUnchanged");
     }
 
     private static final Map<String, String> HEADERS = Map.of(
             "CC", "conformance.RoutingTest#copiesGoToTheKeysOfCc",
-            "BCC", "conformance.RoutingTest#blindCopiesStaySecret",
-            "x-death", "conformance.DeadLetterTest#aCircleWithoutARejectionEnds",
+            "BCC", "conformance.RoutingTest#theBccHeaderIsRemoved",
+            "x-death", "conformance.DeadLetterTest#aCycleWithoutARejectionDropsTheMessage",
             "x-delivery-count", "conformance.QuorumQueueTest#*");
 
     private static final Map<String, String> BINDING_ARGUMENTS =
@@ -336,9 +336,9 @@ class EffectsTest {
             Map.of("x-priority", "conformance.ConsumerTest#aHigherPriorityIsServedFirst");
 
     private static final Map<String, String> CAPABILITIES = Map.of(
-            "authentication_failure_close", "conformance.ConnectionTest#aWrongPasswordIsRefusedAloud",
-            "consumer_cancel_notify", "conformance.ConsumerTest#consumersAreToldThatTheirQueueIsGone",
-            "connection.blocked", "conformance.BackPressureTest#publishersWaitWhileConsumersGoOn");
+            "authentication_failure_close", "conformance.ConnectionTest#aWrongPasswordIsRefusedWithAnError",
+            "consumer_cancel_notify", "conformance.ConsumerTest#consumersAreCancelledWhenTheirQueueIsDeleted",
+            "connection.blocked", "conformance.BackPressureTest#publishersAreBlockedWhileConsumersContinue");
 
     static Stream<Map.Entry<String, String>> restOfWhatIsActedOn() {
         return Stream.of(
