@@ -67,7 +67,7 @@ final class ShovelStory extends Story {
         await("the shovels run", this::eachRunsOnce);
         if (hasFailures && oneIn(2)) {
             counts.add("nodes dead for good");
-            crash(nodesOf(pick(SOURCES)).get(0));
+            crashWorker(pick(SOURCES));
         }
         await("the shovels run again", this::eachRunsOnce);
         long confirms = counts.of("confirms");
@@ -124,7 +124,8 @@ final class ShovelStory extends Story {
             heal();
         } else if (hasFailures && oneIn(3)) {
             switch (random.nextInt(5)) {
-                case 0, 1 -> crash(node);
+                case 0 -> crash(node);
+                case 1 -> crashWorker(shovel);
                 case 2 -> cluster.faults.isolate(node);
                 case 3 -> cluster.faults.breakLanes(node, other);
                 default -> cluster.faults.stall(node, random.nextInt(8_000));
@@ -149,12 +150,24 @@ final class ShovelStory extends Story {
         shovels(node).restart(node.broker().vhost().shovel(name));
     }
 
-    private void crash(ClusteredNode node) {
-        if (SOURCES.stream()
-                .map(name -> status(node, name))
-                .anyMatch(status -> status != null && status.pending() > 0)) {
-            counts.add("crashes of busy workers");
+    /** Crashes a shovel's node, if possible while it has messages in flight. */
+    private void crashWorker(String shovel) {
+        for (int i = 0; i < 200 && nodesOf(shovel).stream().noneMatch(node -> isBusy(node, shovel)); i++) {
+            publish();
+            work();
+            cluster.tick(1);
         }
+        nodesOf(shovel).stream().findFirst().ifPresent(node -> {
+            counts.add(isBusy(node, shovel) ? "crashes of busy workers" : "crashes of idle workers");
+            crash(node);
+        });
+    }
+
+    private boolean isBusy(ClusteredNode node, String shovel) {
+        return status(node, shovel).pending() > 0;
+    }
+
+    private void crash(ClusteredNode node) {
         clients.stream().filter(client -> client.node == node).forEach(WorkClient::hangUp);
         drained = node == drained ? null : drained;
         cluster.faults.crash(node);
