@@ -11,15 +11,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.SocketFactory;
+import javax.net.ssl.SSLSocketFactory;
 
 /** Many clients that act at once. A client whose connection fails tries again a second later. */
 final class Fleet implements AutoCloseable {
     private static final int AT_ONCE = 2_000;
+
+    /** The clients share the broker's cores. With more handshakes at once, all of them can time out again and again. */
+    private static final int AT_ONCE_WITH_TLS = 200;
+
     private static final int RETRY_MILLIS = 1_000;
 
     private final SocketFactory sockets;
     private final int size;
-    private final ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
+    private final ExecutorService threads;
     private final Queue<LightConnection> connections = new ConcurrentLinkedQueue<>();
     private final AtomicInteger failedAttempts = new AtomicInteger();
 
@@ -32,6 +37,7 @@ final class Fleet implements AutoCloseable {
     Fleet(SocketFactory sockets, int size) {
         this.sockets = sockets;
         this.size = size;
+        threads = Executors.newFixedThreadPool(sockets instanceof SSLSocketFactory ? AT_ONCE_WITH_TLS : AT_ONCE);
     }
 
     /** Each client connects to one of the ports, and then acts. */

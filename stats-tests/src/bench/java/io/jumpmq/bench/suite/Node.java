@@ -164,6 +164,7 @@ public final class Node {
     void kill() {
         Stream.concat(tree().stream(), processes.stream()).forEach(ProcessHandle::destroyForcibly);
         process.onExit().join();
+        processes = List.of(); // A dying descendant would report its CPU for a while, and then no longer.
     }
 
     private List<ProcessHandle> living() throws IOException {
