@@ -10,7 +10,7 @@ import java.util.Set;
  * records the failure of a member. A router has failed when its lanes have closed. Any thread.
  */
 public final class Claimants {
-    /** How long a leader waits for a resumption before it requests one, and between its requests. */
+    /** How long a leader waits between its requests for a resumption. */
     public static final long REQUEST_MILLIS = 1_000;
 
     private Claimants() {}

@@ -380,13 +380,13 @@ final class OriginQueue {
             return;
         }
         current.isRetryScheduled = true;
-        loop.schedule(
+        origin.backoff.schedule(
                 () -> {
                     if (pause == current && attachment == null) {
                         resume();
                     }
                 },
-                LeaderBackoff.delayMillis(now - Math.max(current.startMillis, epochMillis)));
+                now - Math.max(current.startMillis, epochMillis));
     }
 
     /** A leader in epoch 0 refuses work only if the queue is being deleted or moved, or its node stops. */
