@@ -23,11 +23,14 @@ final class LeaderBackoff {
 
     /** Schedules an attempt for a queue that has waited this long. */
     void schedule(Runnable attempt, long waitedMillis) {
-        long delayMillis = Math.max(delayMillis(waitedMillis), Math.min(scheduled++ / ATTEMPTS_PER_MILLI, LEADER_WAIT_MILLIS));
-        loop.schedule(() -> {
-            scheduled--;
-            attempt.run();
-        }, delayMillis);
+        long delayMillis =
+                Math.max(delayMillis(waitedMillis), Math.min(scheduled++ / ATTEMPTS_PER_MILLI, LEADER_WAIT_MILLIS));
+        loop.schedule(
+                () -> {
+                    scheduled--;
+                    attempt.run();
+                },
+                delayMillis);
     }
 
     /** A retry lengthens a pause by an eighth at most. */
