@@ -52,6 +52,7 @@ final class Audit {
             "key",
             "pattern",
             "priority",
+            "queues",
             "read",
             "routing_key",
             "tags",

@@ -69,6 +69,15 @@ public sealed interface QueueEvent {
      */
     record Retrying(String exchange, String destination) implements QueueEvent {}
 
+    /** The queue's leader begins or continues to move its messages, of which so many are left. */
+    record Retiring(String exchange, long messages) implements QueueEvent {}
+
+    /** A retirement has moved no message for ten seconds. */
+    record RetirementStalled(String exchange, String obstacle) implements QueueEvent {}
+
+    /** A retirement has finished or was interrupted, after this leader had moved so many messages. */
+    record RetirementEnded(String exchange, long moved, long left) implements QueueEvent {}
+
     /** No replica can read a state record, so the queue starts without it. */
     record StateLost(long position) implements QueueEvent {}
 }

@@ -10,6 +10,8 @@ import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.loop.Loop;
@@ -28,6 +30,7 @@ import io.jumpmq.simulation.Story;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +42,7 @@ import java.util.stream.Stream;
 /**
  * One seed's story of all keyed features together, on three whole brokers. An ordered ring feeds queues that draw
  * retries, deduplication, TTLs and limits. Consumers fail, die and are deployed. Operators change the ring, pause keys,
- * look at and move messages, delete queues and drain nodes. In most stories, nodes also crash, stall and are partitioned,
+ * look at and move messages, retire and delete queues, and drain nodes. In most stories, nodes also crash, stall and are partitioned,
  * and some end with a node dead for good.
  *
  * <p>In the end the running nodes must serve every key, no queue may wait, and every confirmed message must have been
@@ -67,6 +70,7 @@ final class KeyedWorkStory extends Story {
     private final WorkLedger jobs;
     private final Map<String, WorkQueue> queues = new LinkedHashMap<>();
     private final List<WorkClient> clients = new ArrayList<>();
+    private final Map<String, Long> retiredAtMillis = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
 
     /** Without it, nodes leave only as operators plan it. */
@@ -106,10 +110,15 @@ final class KeyedWorkStory extends Story {
             loseNode(pick(cluster.nodes()));
         }
         awaitEveryKey();
+        await("every retirement has ended", () -> retirements().findAny().isEmpty());
         await(
                 "every confirmed message is delivered or counted",
                 () -> jobs.missing().size() <= drops());
-        if (keepsOrder) {
+        running().forEach(node -> counts.add("retired messages", retiredMessages(node)));
+        boolean reportsLostOrder =
+                running().anyMatch(node -> node.broker().vhost().ringWaits().hasLostOrders());
+        if (keepsOrder && !reportsLostOrder) {
+            running().forEach(node -> counts.add("retired messages in order", retiredMessages(node)));
             jobs.checkOrder();
         }
     }
@@ -159,7 +168,7 @@ final class KeyedWorkStory extends Story {
 
     private void operate(ClusteredNode node, ClusteredNode other, String queue) throws IOException {
         String backlogged = slowQueue.isEmpty() || oneIn(4) ? queue : slowQueue;
-        switch (random.nextInt(23)) {
+        switch (random.nextInt(26)) {
             case 0 -> ask(node, new Command.TransferLead(VHOST, queue, other.id()));
             case 1 -> ask(node, new Command.MoveQueue(VHOST, queue, other.id()));
             case 2 -> node.broker().pageOut();
@@ -172,6 +181,7 @@ final class KeyedWorkStory extends Story {
             case 15 -> drain(node);
             case 16 -> deploy(queue);
             case 17 -> returnLeads(node);
+            case 18, 19, 20 -> retire(node, backlogged);
             default -> changeRing(node, queue);
         }
     }
@@ -191,6 +201,7 @@ final class KeyedWorkStory extends Story {
     // Nodes.
 
     private void crash(ClusteredNode node) {
+        counts.add("crashes during a retirement", retirements().findAny().isPresent() ? 1 : 0);
         hangUp(node);
         RULES.forEach(reason -> dropsOfCrashedNodes.merge(reason, drops(node, reason), Long::sum));
         drained = node == drained ? null : drained;
@@ -236,6 +247,8 @@ final class KeyedWorkStory extends Story {
                 .filter(name -> record(survivor, name).leaderNode().node().equals(lost.id()))
                 .toList();
         if (stranded.isEmpty()) {
+            counts.add("retirements with a dead node");
+            retire(survivor, pick(QUEUES));
             return;
         }
         if (stranded.size() < QUEUES.size()) {
@@ -243,6 +256,9 @@ final class KeyedWorkStory extends Story {
             left.removeAll(stranded);
             insist(survivor, RingCommands.setWeights(left, queue -> 1));
             stranded.forEach(name -> insist(survivor, RingCommands.setWeights(List.of(name), queue -> 0)));
+            for (Retirement retirement : survivor.broker().vhost().retirements().of(RingClient.RING)) {
+                ask(survivor, new Command.CancelRetirement(VHOST, RingClient.RING, retirement.queue()));
+            }
             if (timeoutMillis == 0) {
                 keepsOrder = false;
                 insist(survivor, new Command.ReleaseRing(VHOST, RingClient.RING));
@@ -257,11 +273,39 @@ final class KeyedWorkStory extends Story {
 
     private void changeRing(ClusteredNode node, String kept) {
         counts.add("ring changes");
-        ask(
-                node,
-                oneIn(3)
-                        ? RingCommands.moveTo(QUEUES, kept)
-                        : RingCommands.setWeights(QUEUES, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
+        List<String> changed = QUEUES.stream()
+                .filter(queue -> !isRetiring(queue) || oneIn(30)) // Binding a retiring queue gives up order.
+                .toList();
+        if (changed.contains(kept)) {
+            counts.add("ring changes during a retirement", changed.size() < QUEUES.size() ? 1 : 0);
+            ask(
+                    node,
+                    oneIn(3)
+                            ? RingCommands.moveTo(changed, kept)
+                            : RingCommands.setWeights(changed, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
+        }
+    }
+
+    private void retire(ClusteredNode node, String queue) {
+        cluster.trace("retire " + queue);
+        retiredAtMillis.put(queue, cluster.nowMillis());
+        ask(node, RingCommands.retire(queue));
+    }
+
+    /** Also while the command may be on its way. */
+    private boolean isRetiring(String queue) {
+        return cluster.nowMillis() < retiredAtMillis.getOrDefault(queue, 0L) + 500
+                || retirements().anyMatch(retirement -> retirement.queue().equals(queue));
+    }
+
+    private Stream<Retirement> retirements() {
+        return running().flatMap(node -> node.broker().vhost().retirements().of(RingClient.RING).stream());
+    }
+
+    private static long retiredMessages(ClusteredNode node) {
+        return Rings.require(node.broker().vhost(), RingClient.RING)
+                .retiredMessages()
+                .sum();
     }
 
     private void pause(String queue, String key) {
@@ -426,6 +470,9 @@ final class KeyedWorkStory extends Story {
 
     /** Keeps two consumers at each queue, and lets each settle one delivery. */
     private void work() {
+        if (retirements().findAny().isPresent()) {
+            jobs.retiring();
+        }
         clients.forEach(WorkClient::listen);
         clients.removeIf(client -> !client.isOpen());
         String wanted = oneIn(5) ? WorkLedger.DEAD_LETTERS : pick(QUEUES);
@@ -538,7 +585,8 @@ final class KeyedWorkStory extends Story {
     protected String describe() {
         List<Job> missing = jobs.missing();
         return cluster.describe() + "\ntimeout " + timeoutMillis + "\n" + queues.values() + "\n" + drops() + " drops, "
-                + missing.size() + " missing: " + missing.stream().limit(10).toList() + "\nfirst waits: "
+                + missing.size() + " missing: " + missing.stream().limit(10).toList() + "\nretirements: "
+                + retirements().toList() + "\nfirst waits: "
                 + running()
                         .flatMap(node ->
                                 node.broker().vhost().ringWaits().all().stream().limit(1))

@@ -13,6 +13,10 @@ class KeyedWorkStoryTest {
             "confirms", "ring changes", "resends", "copies by consumers", "failures: POISON", "failures: FATAL");
     private static final List<String> RARE_EVENTS = List.of(
             "pairs in order",
+            "retired messages in order",
+            "ring changes during a retirement",
+            "crashes during a retirement",
+            "retirements with a dead node",
             "pauses of keys",
             "looks",
             "moved messages",

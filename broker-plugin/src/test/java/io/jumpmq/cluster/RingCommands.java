@@ -47,6 +47,10 @@ final class RingCommands {
         return new Command.SetWeights(VHOST, RING, weights, OptionalLong.empty());
     }
 
+    static Command retire(String... queues) {
+        return new Command.RetireQueues(VHOST, RING, List.of(queues), OptionalLong.empty());
+    }
+
     /** Gives all keys to one of the queues. */
     static Command moveTo(List<String> queues, String owner) {
         return setWeights(queues, queue -> queue.equals(owner) ? 1 : 0);

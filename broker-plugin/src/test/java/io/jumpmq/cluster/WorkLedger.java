@@ -40,6 +40,7 @@ final class WorkLedger {
         int failures;
 
         private final Set<String> freshFrom = new HashSet<>();
+        private int number;
         private int channel;
         private int publishes;
         private int freshDeliveries;
@@ -75,6 +76,9 @@ final class WorkLedger {
 
     private int processed;
 
+    /** A retirement may have moved the jobs below this number. Its messages pass deduplication windows. */
+    private int retiredBelow;
+
     WorkLedger(EventCounts counts, Consumer<String> trace) {
         this.counts = counts;
         this.trace = trace;
@@ -91,6 +95,7 @@ final class WorkLedger {
     }
 
     private Job add(Job job) {
+        job.number = jobs.size();
         jobs.put(job.name, job);
         return job;
     }
@@ -103,6 +108,10 @@ final class WorkLedger {
         if (deduplicates) {
             deduplicating.add(queue);
         }
+    }
+
+    void retiring() {
+        retiredBelow = jobs.size();
     }
 
     void leaderMayBeLost() {
@@ -167,7 +176,7 @@ final class WorkLedger {
         assertThat(++job.freshDeliveries)
                 .as("deliveries of %s without the redelivered flag", job)
                 .isLessThanOrEqualTo(job.publishes);
-        assertThat(job.freshFrom.add(queue) || !deduplicating.contains(queue))
+        assertThat(job.freshFrom.add(queue) || !deduplicating.contains(queue) || job.number < retiredBelow)
                 .as("%s has discarded the resent %s", queue, job)
                 .isTrue();
     }

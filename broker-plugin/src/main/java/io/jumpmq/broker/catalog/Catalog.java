@@ -279,6 +279,7 @@ public final class Catalog {
                 }
             }
             all.addAll(vhost.ringWaits().snapshot(vhost.name()));
+            all.addAll(vhost.retirements().snapshot(vhost.name()));
             vhost.shovels().forEach(shovel -> all.add(new Change.ShovelSet(shovel)));
         }
         return all;

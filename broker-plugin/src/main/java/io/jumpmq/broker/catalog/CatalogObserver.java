@@ -17,7 +17,7 @@ public interface CatalogObserver {
     /** A queue has other rules than before. */
     void queueSettingsChanged(QueueRecord queue);
 
-    /** A queue has a new epoch, or the oldest change that it waited for has {@linkplain RingWait drained}. */
+    /** A queue has a new epoch, its {@link Retirement} has changed, or the oldest change that it waited for has {@linkplain RingWait drained}. */
     default void queueRingWaitsChanged(QueueRecord queue) {}
 
     /** A queue has a new epoch, in which it only loses keys. */

@@ -220,6 +220,22 @@ public sealed interface Change {
         }
     }
 
+    /** A {@link Retirement} begins, or enters another phase. */
+    record RetirementSet(String vhost, Retirement retirement) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.retirementSet(this);
+        }
+    }
+
+    /** A {@link Retirement} has finished, or was interrupted. */
+    record RetirementEnded(String vhost, String exchange, String queue) implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.retirementEnded(this);
+        }
+    }
+
     /** A queue has a new {@linkplain QueueRecord#epoch epoch}. It follows the drains of that epoch. */
     record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
         @Override
@@ -636,6 +652,10 @@ public sealed interface Change {
         R topicPermissionCleared(TopicPermissionCleared change);
 
         R userLimitsSet(UserLimitsSet change);
+
+        R retirementSet(RetirementSet change);
+
+        R retirementEnded(RetirementEnded change);
 
         R shovelSet(ShovelSet change);
 

@@ -8,6 +8,7 @@ import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Makes changes that were decided, each of them; tells whether other routes may be the right ones then. */
 final class ChangeApplier implements Change.Visitor<Boolean> {
@@ -159,6 +160,24 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         QueueRecord queue = vhost.requireQueue(raised.name());
         vhost.ringWaits().raise(queue, raised.epoch());
         observer.queueRingWaitsChanged(queue);
+        return true;
+    }
+
+    @Override
+    public Boolean retirementSet(Change.RetirementSet set) {
+        Retirement next = set.retirement();
+        return retire(vhost(set.vhost(), set), next.exchange(), next.queue(), next);
+    }
+
+    @Override
+    public Boolean retirementEnded(Change.RetirementEnded ended) {
+        return retire(vhost(ended.vhost(), ended), ended.exchange(), ended.queue(), null);
+    }
+
+    private boolean retire(VirtualHost vhost, String exchange, String name, @Nullable Retirement next) {
+        QueueRecord queue = vhost.requireQueue(name);
+        vhost.retirements().set(vhost, exchange, queue, next);
+        catalog.afterChanges(() -> observer.queueRingWaitsChanged(queue));
         return true;
     }
 

@@ -400,6 +400,38 @@ public sealed interface Command {
         }
     }
 
+    /** A command that nodes from before {@linkplain Retirement retirements} cannot read. */
+    sealed interface OfRetirement extends InVirtualHost {}
+
+    /** Removes queues from a ring in one step, and has their leaders move their messages. */
+    record RetireQueues(String vhost, String exchange, List<String> queues, OptionalLong ifEpoch)
+            implements OfRetirement {
+        public RetireQueues {
+            queues = List.copyOf(queues);
+        }
+
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.retireQueues(this);
+        }
+    }
+
+    /** Ends a retirement's detour, or a retirement without one. If it reopens, the detour gets its queue's epoch instead. */
+    record AdvanceRetirement(String vhost, Retirement retirement, boolean reopens) implements OfRetirement {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.advanceRetirement(this);
+        }
+    }
+
+    /** Stops a retirement. The queue stays off its ring. */
+    record CancelRetirement(String vhost, String exchange, String queue) implements OfRetirement {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.cancelRetirement(this);
+        }
+    }
+
     /** A command that nodes from before shovels cannot read. */
     sealed interface OfShovel extends Command {}
 
@@ -693,6 +725,12 @@ public sealed interface Command {
         R setGlobalParameter(SetGlobalParameter command);
 
         R clearGlobalParameter(ClearGlobalParameter command);
+
+        R retireQueues(RetireQueues command);
+
+        R advanceRetirement(AdvanceRetirement command);
+
+        R cancelRetirement(CancelRetirement command);
 
         R setShovel(SetShovel command);
 

@@ -20,7 +20,9 @@ public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause,
         /** The queue was deleted while consumers had its deliveries. */
         DELETED,
         /** An operator moved messages out of the queue. */
-        MOVED;
+        MOVED,
+        /** The queue's retirement ended before its backlog had moved. */
+        INTERRUPTED;
 
         boolean isTimeout() {
             return this == STALLED || this == UNREACHABLE || this == CHAIN;

@@ -33,6 +33,7 @@ public final class VirtualHost {
 
     private final String name;
     private final RingWaits ringWaits = new RingWaits();
+    private final Retirements retirements = new Retirements();
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
     private volatile boolean isProtected;
@@ -96,6 +97,11 @@ public final class VirtualHost {
     /** The unfinished changes of its ordered rings. */
     public RingWaits ringWaits() {
         return ringWaits;
+    }
+
+    /** The queues that have left its rings and are passing their backlogs on. */
+    public Retirements retirements() {
+        return retirements;
     }
 
     /** Whether a queue is on an ordered ring, or has yet to drain after a change of one. */
@@ -286,6 +292,7 @@ public final class VirtualHost {
         // The ordered rings that the last message passed, and what each chose: null if it is empty.
         private final List<String> orderedRings = new ArrayList<>(0);
         private final List<@Nullable Destination> chosen = new ArrayList<>(0);
+        private @Nullable Retirements retirements;
 
         /** For a message's first routing, which rings count. */
         public Routing() {
@@ -327,6 +334,11 @@ public final class VirtualHost {
             return index < 0 ? null : orderedRings.get(index);
         }
 
+        /** The epoch that the last message carries to a queue that an ordered ring chose. */
+        public long epochOf(QueueRecord queue) {
+            return retirements == null ? queue.epoch() : retirements.routeEpoch(queue);
+        }
+
         /** Whether another message with the same key, to the same exchange, goes the same way. */
         public boolean mayRepeat() {
             return mayRepeat;
@@ -366,7 +378,8 @@ public final class VirtualHost {
                     direct(visited, message, key, routing, false);
                 }
                 routing.mayRepeat &= visited.router().mayRepeat() && more.isEmpty();
-                if (visited.ordering() != null) {
+                if (visited.ordering() != null || (found.offers() > before && isDetour(visited, found.lastOffered()))) {
+                    routing.retirements = retirements;
                     routing.orderedRings.add(visited.name());
                     routing.chosen.add(found.offers() == before ? null : found.lastOffered());
                 }
@@ -381,6 +394,11 @@ public final class VirtualHost {
                 routing.queues.add(queue);
             }
         }
+    }
+
+    /** A detour is ordered on every ring, because its queue refuses the publishes that arrive while it ends. */
+    private boolean isDetour(ExchangeRecord exchange, @Nullable Destination destination) {
+        return destination instanceof QueueRecord queue && retirements.of(queue) != null && exchange.hasRing();
     }
 
     private static boolean holds(ExchangeRecord delayed, Message message, Routing routing) {

@@ -93,6 +93,10 @@ public final class ConsistentHashExchange implements ExchangeType {
     /** The ring of one exchange. */
     public static final class ConsistentHashRouter implements Router {
         private volatile Ring<RingMember> ring;
+
+        /** The oldest first. A detour is set before its queue leaves the ring, so read them after the ring. */
+        private volatile List<Detour> detours = List.of();
+
         private final HashAlgorithm algorithm;
         private final KeySource source;
 
@@ -101,6 +105,7 @@ public final class ConsistentHashExchange implements ExchangeType {
 
         private final EpochCounter unroutable = new EpochCounter();
         private final LongAdder timeouts = new LongAdder();
+        private final LongAdder retiredMessages = new LongAdder();
         private final KeySample keys = new KeySample();
         private final SharedHotKeys hotKeys = new SharedHotKeys();
         private final RingHistory history = new RingHistory();
@@ -124,6 +129,16 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** The waits after ordered changes that this node has ended by their timeout. */
         public LongAdder timeouts() {
             return timeouts;
+        }
+
+        /** The messages that this node has moved out of retiring queues. */
+        public LongAdder retiredMessages() {
+            return retiredMessages;
+        }
+
+        /** For the catalog's loop. */
+        public void setDetours(List<Detour> oldestFirst) {
+            detours = List.copyOf(oldestFirst);
         }
 
         /** Which keys have come. */
@@ -311,7 +326,12 @@ public final class ConsistentHashExchange implements ExchangeType {
         public void route(PublishedMessage message, byte[] routingKey, Consumer<Destination> found) {
             RingState<RingMember> state = ring.state();
             if (state.bucketCount() == 0) {
-                unroutable.count(state.epoch());
+                Destination detour = detours.isEmpty() ? null : destinationOf(hashOf(message), 0);
+                if (detour == null) {
+                    unroutable.count(state.epoch());
+                } else {
+                    found.accept(detour);
+                }
                 return;
             }
             Object hashed = source.keyOf(message);
@@ -323,26 +343,43 @@ public final class ConsistentHashExchange implements ExchangeType {
                 if (hotKeys.wants()) {
                     hotKeys.see(KeySource.bytes(hashed), hash);
                 }
-                accept(member, message, found);
-            }
-        }
-
-        /** A queue may have been unbound, deleted and collected since this thread read the ring; the new ring decides then. */
-        private void accept(RingMember member, PublishedMessage message, Consumer<Destination> found) {
-            Destination destination = member.destination();
-            if (destination instanceof Gone) {
-                lookUp(message, found);
-            } else {
-                found.accept(destination);
+                Destination destination = detours.isEmpty() ? member.destination() : destinationOf(hash, 0);
+                if (destination == null || destination instanceof Gone) {
+                    lookUp(message, found);
+                } else {
+                    found.accept(destination);
+                }
             }
         }
 
         /** As {@link #route}, without counting the message in the statistics. */
         public void lookUp(PublishedMessage message, Consumer<Destination> found) {
-            RingMember member = ring.state().destinationOf(KeySource.hash(algorithm, source.keyOf(message)));
-            if (member != null) {
-                accept(member, message, found);
+            Destination destination = destinationOf(hashOf(message), 0);
+            if (destination != null) {
+                found.accept(destination);
             }
+        }
+
+        /**
+         * Where a key goes next; null if nowhere.
+         *
+         * @param afterEpoch only the detours that began after this epoch count
+         */
+        public @Nullable Destination destinationOf(long hash, long afterEpoch) {
+            RingMember member = ring.state().destinationOf(hash);
+            for (Detour detour : detours) {
+                if (detour.ringEpoch() > afterEpoch && detour.takes(algorithm, hash)) {
+                    return detour.queue();
+                }
+            }
+            Destination destination = member == null ? null : member.destination();
+            // A queue may have been unbound, deleted and collected since this thread read the ring.
+            return destination instanceof Gone ? destinationOf(hash, afterEpoch) : destination;
+        }
+
+        /** The hash of a message's key. */
+        public long hashOf(PublishedMessage message) {
+            return KeySource.hash(algorithm, source.keyOf(message));
         }
 
         /** The hash of a routing key, or of a header's or a property's text. */

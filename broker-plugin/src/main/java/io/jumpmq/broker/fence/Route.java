@@ -40,7 +40,7 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
         for (int i = 0; i < targets.length; i++) {
             QueueRecord queue = routing.queues().get(i);
             String ring = routing.orderedRingOf(queue);
-            targets[i] = new Target(queue.port(), ring, ring == null ? RouteVersion.CURRENT : queue.epoch());
+            targets[i] = new Target(queue.port(), ring, ring == null ? RouteVersion.CURRENT : routing.epochOf(queue));
         }
         return new Route(version, routing.isOrdered(), targets);
     }

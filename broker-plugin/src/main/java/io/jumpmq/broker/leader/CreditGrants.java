@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
  *   <li>until the queue's earlier writes are safe, if the store or a follower is behind;
  *   <li>until an alarm ends, unless the queue is empty: dead letters that its consumers take may end the alarm;
  *   <li>while the gate of an ordered ring holds more than the queue's length limit;
+ *   <li>while publishers fill a retiring queue too fast for its backlog to shrink;
  *   <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
  * </ul>
  */
@@ -48,6 +49,7 @@ final class CreditGrants {
     private final Signal.Watch alarmWatch;
     private final ArrayDeque<Request> waiting = new ArrayDeque<>(0);
     private boolean isGateFull;
+    private boolean isThrottled;
 
     CreditGrants(LeaderContext leader, MessageQueue core, MessageLog log) {
         this.context = leader.node();
@@ -102,6 +104,11 @@ final class CreditGrants {
         grantDue();
     }
 
+    /** Takes effect with the next {@link #update}. */
+    void throttle(boolean on) {
+        isThrottled = on;
+    }
+
     private void grantDue() {
         while (!waiting.isEmpty() && isDue(waiting.element())) {
             grantNext();
@@ -115,7 +122,7 @@ final class CreditGrants {
             alarmWatch.start();
             return false;
         }
-        return !isGateFull;
+        return !isGateFull && !isThrottled;
     }
 
     /** Whether grants wait for an ordered ring's gate. Any thread; it may be a moment old. */

@@ -124,7 +124,12 @@ final class Forwarder {
                 this::countAnswer);
     }
 
-    private void countAnswer() {
+    /** Counts a message that another part of the leader sends, until {@link #countAnswer}. */
+    void countSent() {
+        unanswered++;
+    }
+
+    void countAnswer() {
         if (--unanswered == 0) {
             onAllAnswered.run();
         }
@@ -169,7 +174,12 @@ final class Forwarder {
 
     /** Whether another message may be sent. If not, an answer or a call of {@code onCredit} follows. */
     boolean hasCredit() {
-        return !isPaused() && context.queues().isForwarding() && !mustAwaitCatalog() && !credit.isBlocked();
+        return maySend() && !mustAwaitCatalog() && !credit.isBlocked();
+    }
+
+    /** False before a hand-over or a stop, after which an unanswered message would be sent again. */
+    boolean maySend() {
+        return !isPaused() && context.queues().isForwarding();
     }
 
     /** While a run of changes is only partly applied, the exchange may lack bindings. */

@@ -81,7 +81,8 @@ final class LocalPublishes {
         } else if (gate.refuses(publication.route())) {
             refuseRoute(publication);
         } else {
-            core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
+            Ticket ticket = new Ticket(publication, loop);
+            core.publish(publication.message(), null, publication.isResent(), ticket, loop.nowMillis());
             mailbox.worked();
         }
     }

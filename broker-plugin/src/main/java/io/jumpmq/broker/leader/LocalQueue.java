@@ -1,6 +1,7 @@
 package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.leader.QueueMailbox.Hold;
 import io.jumpmq.broker.loop.Loop;
@@ -32,6 +33,7 @@ import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.runtime.QueueActivity;
@@ -73,6 +75,9 @@ public final class LocalQueue implements RunningQueue {
 
     private boolean isStarted;
 
+    /** Created when the queue first retires from a ring. */
+    private volatile @Nullable RetirementWatch retirement;
+
     private final QueueActivity activity;
     private final long storeId;
     private long activityEntry = QueueActivity.NO_ENTRY;
@@ -112,6 +117,10 @@ public final class LocalQueue implements RunningQueue {
 
     private void afterWork() {
         if (mailbox.isOpen()) {
+            RetirementWatch retiring = retirement;
+            if (retiring != null) {
+                retiring.update();
+            }
             gets.answer();
             grants.update();
             publishes.update();
@@ -161,6 +170,7 @@ public final class LocalQueue implements RunningQueue {
                 context.queues().pauses().recovered(loop, queue);
             }
             gate.start();
+            withRetirement(RetirementWatch::start);
             resumptions.start(firstPosition);
             mailbox.release(Hold.START);
             noteActivity();
@@ -207,6 +217,7 @@ public final class LocalQueue implements RunningQueue {
             log.stop();
             seen = isStarted ? Math.min(core.noteSeen(), core.nextPosition() - 1) : seen;
             consumers.moved();
+            withRetirement(RetirementWatch::stop);
             gets.turnAway();
             grants.grantAll();
             resumptions.refuse(new QueueReply.NotLeader<>());
@@ -233,6 +244,7 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void deleted(Loop from) {
         from.send(loop, Runnable::run, (Runnable) () -> {
+            withRetirement(RetirementWatch::stop);
             long dropped = core.delete();
             if (queue.isDeleted()) {
                 context.counters().drops().count(DropReason.QUEUE_DELETED, queue, dropped);
@@ -569,7 +581,30 @@ public final class LocalQueue implements RunningQueue {
 
     @Override
     public void ringWaitsChanged(Loop from) {
-        mailbox.send(from, gate::follow);
+        mailbox.send(from, () -> {
+            gate.follow();
+            withRetirement(RetirementWatch::poll);
+        });
+    }
+
+    /** Does nothing if the queue has never retired. */
+    private void withRetirement(Consumer<RetirementWatch> action) {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        RetirementWatch watch = retirement;
+        if (watch == null && vhost != null && vhost.retirements().of(queue) != null) {
+            LeaderContext leader = new LeaderContext(context, queue, loop, mailbox);
+            watch = new RetirementWatch(leader, vhost, core, gate, safety, grants, output.forwarder());
+            retirement = watch;
+        }
+        if (watch != null) {
+            action.accept(watch);
+        }
+    }
+
+    @Override
+    public @Nullable RetirementProgress retirementProgress() {
+        RetirementWatch watch = retirement;
+        return watch == null ? null : watch.progress();
     }
 
     @Override

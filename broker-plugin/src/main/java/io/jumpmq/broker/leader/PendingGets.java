@@ -32,7 +32,9 @@ final class PendingGets {
      */
     void answer() {
         for (Get get = waiting.peek(); get != null; get = waiting.peek()) {
-            if (!get.noAck && queue.deliveryMemory().isThrottled() && queue.ready() > 0) {
+            if (queue.areConsumersPaused()) {
+                reply(new Fetched(null, queue.ready()));
+            } else if (!get.noAck && queue.deliveryMemory().isThrottled() && queue.ready() > 0) {
                 reply(Fetched.OUT_OF_MEMORY);
             } else if (!queue.awaitsLoad(!get.noAck, ownerLoop.nowMillis())) {
                 Delivery delivery = queue.get(get.noAck, ownerLoop.nowMillis());

@@ -122,6 +122,11 @@ final class RingGate {
         return vhost == null ? new RingWaits() : vhost.ringWaits();
     }
 
+    /** See {@link Barriers#positionOf}. */
+    long barrierOf(long epoch) {
+        return barriers.positionOf(epoch);
+    }
+
     /** See {@link QueueLeader#messagesBefore}. Any thread. */
     long messagesBefore(long epoch) {
         RingWaitWatch started = watch;

@@ -3,8 +3,10 @@ package io.jumpmq.broker.queue;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.Gate;
+import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.backlog.RemainingTtl;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.dedup.Deduplication;
 import io.jumpmq.broker.queue.dedup.MessageId;
@@ -56,11 +58,14 @@ final class Intake {
     /** See {@link MessageQueue#publish}. */
     boolean publish(
             QueueSettings settings,
-            Message message,
+            Message arriving,
             @Nullable Stamp stamp,
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
+        // Only the broker's own senders retry a refusal.
+        long ttl = ticket != null && ticket.retriesRefusal() ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
+        Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);
         if (id != null && window.knows(id, message, nowMillis)) {
             if (window.discard(message, ticket)) {
@@ -76,7 +81,7 @@ final class Intake {
         if (id != null) {
             window.prepare(message, nowMillis);
         }
-        QueueEntry entry = newEntry(message, stamp, nowMillis);
+        QueueEntry entry = newEntry(message, stamp, ttl, nowMillis);
         if (redelivered) {
             entry.markPossiblyAcquired();
             ready.markSeen(entry);
@@ -118,9 +123,9 @@ final class Intake {
         }
     }
 
-    private QueueEntry newEntry(Message message, @Nullable Stamp stamp, long nowMillis) {
-        return ready.newEntry(
-                message, storage.newPosition(), feed.limits().expiry(message, nowMillis), stamp, nowMillis);
+    private QueueEntry newEntry(Message message, @Nullable Stamp stamp, long maxTtlMillis, long nowMillis) {
+        long expiry = Math.min(feed.limits().expiry(message, nowMillis), QueueLimits.later(nowMillis, maxTtlMillis));
+        return ready.newEntry(message, storage.newPosition(), expiry, stamp, nowMillis);
     }
 
     /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */
@@ -132,7 +137,8 @@ final class Intake {
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
         counters.countRefusal();
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
-            deadLetters.refused(newEntry(message, null, nowMillis)); // A stamp would say that it was taken.
+            deadLetters.refused(
+                    newEntry(message, null, QueueEntry.NEVER, nowMillis)); // A stamp would say that it was taken.
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);
         }

@@ -226,6 +226,12 @@ public final class MessageQueue {
         return delivery;
     }
 
+    /** When an outstanding delivery's message expires; {@link QueueEntry#NEVER} if it does not. */
+    public long expiryOf(Delivery delivery) {
+        QueueEntry entry = unacked.get(delivery.position(), delivery.attempt());
+        return entry == null ? QueueEntry.NEVER : entry.expiresAtMillis();
+    }
+
     /** See {@code QueueLeader.browse}. */
     public void browse(long position, Receiver<Browsed> receiver) {
         Browsing browsing = new Browsing(position, nextPosition());
@@ -346,6 +352,18 @@ public final class MessageQueue {
         if (any) {
             consumersLeft(nowMillis);
         }
+    }
+
+    /** Stops or resumes all deliveries to consumers. They keep what they have, and {@link #get} still works. */
+    public void pauseConsumers(boolean on, long nowMillis) {
+        if (on != consumers.isPaused()) {
+            consumers.setPaused(on);
+            deliveries.deliverReady(nowMillis);
+        }
+    }
+
+    public boolean areConsumersPaused() {
+        return consumers.isPaused();
     }
 
     private void consumersLeft(long nowMillis) {

@@ -148,6 +148,20 @@ public final class LiveRing {
         return areIgnored ? "&ignore_pauses=true" : "";
     }
 
+    /** Removes queues if the ring still has this epoch, and has the broker move their messages. */
+    void retire(List<String> queues, long ifEpoch, boolean ignoresPauses) {
+        client.post(
+                path("retirements") + "?ignore_pauses=" + ignoresPauses, Map.of("queues", queues, "if_epoch", ifEpoch));
+    }
+
+    JsonNode retirements() {
+        return client.get(path("retirements"));
+    }
+
+    void cancelRetirement(String queue) {
+        client.delete(ManagementClient.path("rings", vhost, exchange, "retirements", queue));
+    }
+
     /** Ends the waits of an ordered ring. */
     JsonNode release() {
         document(); // Explains a missing exchange, or a broker without rings.

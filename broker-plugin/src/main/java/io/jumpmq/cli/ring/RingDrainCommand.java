@@ -1,41 +1,62 @@
 package io.jumpmq.cli.ring;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
+import java.net.HttpURLConnection;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring drain}: takes a queue off a ring, and waits until it is empty. */
+/** {@code jumpmq ring drain}: takes queues off a ring, and waits until they are empty. */
 @Command(
         name = "drain",
         description = {
-            "Removes a queue from the ring and waits until it is empty.",
-            "Exits with 1 on a timeout; the queue then stays off the ring."
+            "Removes queues from the ring and waits until they are empty.",
+            "Exits with 1 on a timeout; the queues then stay off the ring, and a move continues."
         },
         mixinStandardHelpOptions = true)
 final class RingDrainCommand implements Callable<Integer> {
     private static final long POLL_MILLIS = 500;
+    private static final long LOG_SECONDS = 10;
+
+    /** How long the broker may be unavailable during a move; as long as clients wait for a failover. */
+    private static final long OUTAGE_SECONDS = 30;
 
     private final Console console;
 
     @Parameters(index = "0", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
     private @Nullable String exchange;
 
-    @Parameters(index = "1", paramLabel = "QUEUE", description = "The name of the queue.")
-    private @Nullable String queue;
+    @Parameters(index = "1..*", arity = "1..*", paramLabel = "QUEUE", description = "The names of the queues.")
+    private List<String> queues = new ArrayList<>();
 
-    @Option(names = "--delete", description = "Delete the queue when it is empty.")
+    @Option(
+            names = "--move",
+            description = "Do not wait for consumers: move each message to its key's new queue, in order.")
+    private boolean move;
+
+    @Option(names = "--cancel", description = "Stop a move. The queues stay off the ring, and keep their messages.")
+    private boolean cancel;
+
+    @Option(names = "--delete", description = "Delete each queue when it is empty.")
     private boolean delete;
 
     @Option(names = "--timeout", paramLabel = "SECONDS", description = "How long to wait. Default: no limit.")
@@ -47,36 +68,134 @@ final class RingDrainCommand implements Callable<Integer> {
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
+    private long startNanos;
+
     RingDrainCommand(Console console) {
         this.console = console;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        String name = RingArguments.given(queue);
+        queues = queues.stream().distinct().toList();
+        if (cancel && (move || delete || timeout != null)) {
+            throw new UsageException("--cancel cannot be combined with --move, --delete or --timeout");
+        }
         LiveRing ring = broker.ring(RingArguments.given(exchange));
         RingState<String> before = ring.state();
-        if (before.weights().containsKey(name)) {
-            RingPlan<String> plan = RingPlan.of(before, Map.of(name, 0));
-            RingHealth health = ring.health();
-            MovedTraffic traffic = health.forecast(plan.change());
-            console.print(RingReport.plan(ring.title(), plan, traffic, Format.text));
-            health.warnOf(plan.change(), console);
-            if (!consent.given(console, plan.change().movement().total(), traffic)) {
-                return ExitCodes.NO;
+        if (cancel) {
+            for (String name : queues) {
+                ring.cancelRetirement(name);
+                console.print("Cancelled: " + name + " stays off the ring, and keeps its remaining messages.\n");
             }
-            ring.set(Map.of(name, 0), before.epoch(), traffic.movesPausedKeys());
-            console.print("Done: " + name + " is off the ring. Waiting for consumers to empty it.\n");
+            return ExitCodes.OK;
+        } else if (!remove(ring, before)) {
+            return ExitCodes.NO;
         }
         console.flush(); // It may take long, and be broken off.
-        long deadline = timeout == null ? Long.MAX_VALUE : System.nanoTime() + TimeUnit.SECONDS.toNanos(timeout);
+        startNanos = System.nanoTime();
+        boolean isComplete = !move || awaitMoves(ring);
+        for (String name : isComplete ? queues : List.<String>of()) {
+            isComplete &= awaitEmpty(ring, name);
+        }
+        return isComplete ? ExitCodes.OK : ExitCodes.NO;
+    }
+
+    /** Returns false if the operator declines. */
+    private boolean remove(LiveRing ring, RingState<String> before) {
+        Map<String, Integer> weights = new LinkedHashMap<>();
+        queues.stream().filter(before.weights()::containsKey).forEach(name -> weights.put(name, 0));
+        if (weights.isEmpty()) {
+            if (move) {
+                ring.retire(queues, before.epoch(), false);
+            }
+            return true;
+        }
+        RingPlan<String> plan = RingPlan.of(before, weights);
+        RingHealth health = ring.health();
+        MovedTraffic traffic = health.forecast(plan.change(), move ? weights.keySet() : Set.of());
+        console.print(RingReport.plan(ring.title(), plan, traffic, Format.text));
+        if (move) {
+            double otherShare = plan.change().movement().flows().stream()
+                    .filter(flow -> !weights.containsKey(flow.from()))
+                    .mapToDouble(Movement.Flow::share)
+                    .sum();
+            console.print(RetirementReport.order(otherShare, health.isOrdered()));
+        }
+        health.warnOf(plan.change(), console);
+        if (!consent.given(console, plan.change().movement().total(), traffic)) {
+            return false;
+        } else if (move) {
+            ring.retire(queues, before.epoch(), traffic.movesPausedKeys());
+        } else {
+            ring.set(weights, before.epoch(), traffic.movesPausedKeys());
+        }
+        for (String name : weights.keySet()) {
+            console.print("Done: " + name + " is off the ring. "
+                    + (move ? "The broker is moving its messages.\n" : "Waiting for consumers to empty it.\n"));
+        }
+        return true;
+    }
+
+    private long elapsedSeconds() {
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+    }
+
+    private boolean hasTimedOut() {
+        return timeout != null && elapsedSeconds() >= timeout;
+    }
+
+    private boolean awaitMoves(LiveRing ring) throws InterruptedException {
+        long loggedAt = 0;
+        for (String progress = progress(ring); !progress.isEmpty(); progress = progress(ring)) {
+            if (hasTimedOut()) {
+                console.showProgress("");
+                console.complain("timed out; the broker continues to move " + progress);
+                return false;
+            } else if (console.progress()) {
+                console.showProgress(progress);
+            } else if (elapsedSeconds() - loggedAt >= LOG_SECONDS) {
+                loggedAt = elapsedSeconds();
+                console.err().println("moving " + progress);
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+        return true;
+    }
+
+    /** Empty once none of the queues retires. */
+    private String progress(LiveRing ring) throws InterruptedException {
+        for (long since = elapsedSeconds(); ; Thread.sleep(POLL_MILLIS)) {
+            try {
+                JsonNode all = ring.retirements();
+                return all.valueStream()
+                        .filter(one -> queues.contains(one.path("queue").asText()))
+                        .map(RetirementReport::progress)
+                        .collect(Collectors.joining(" | "));
+            } catch (ManagementException e) {
+                boolean isOutage =
+                        e.status() == HttpURLConnection.HTTP_UNAVAILABLE || e.status() == ManagementException.NO_ANSWER;
+                if (!isOutage || hasTimedOut() || elapsedSeconds() - since >= OUTAGE_SECONDS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private boolean awaitEmpty(LiveRing ring, String name) throws InterruptedException {
+        if (move && ring.state().weights().containsKey(name)) {
+            console.showProgress("");
+            console.complain(name + " was bound to the ring again, which ended its move");
+            return false;
+        }
         long left = ring.messages(name);
         while (left > 0 || !gone(ring, name)) {
-            if (timeout != null && System.nanoTime() - deadline > 0) {
+            if (move || hasTimedOut()) {
                 console.showProgress("");
-                console.complain(
-                        name + " still has " + left + " messages; it is off the ring and receives no new ones");
-                return ExitCodes.NO;
+                console.complain(name + " still has " + ring.messages(name) + " messages; "
+                        + (move
+                                ? "its move was cancelled, or they arrived later by another route. Repeat the command to move them"
+                                : "it is off the ring and receives no new ones"));
+                return false;
             }
             console.showProgress(String.format(Locale.ROOT, "%,d messages left", left));
             Thread.sleep(POLL_MILLIS);
@@ -84,7 +203,7 @@ final class RingDrainCommand implements Callable<Integer> {
         }
         console.showProgress("");
         console.print(name + " is empty" + (delete ? " and was deleted" : "") + "\n");
-        return ExitCodes.OK;
+        return true;
     }
 
     /** Deletes it if that is wanted; somebody may have published to it by another way in between. */

@@ -40,6 +40,7 @@ final class RingHealth {
             "ordered_timeout",
             "waiting_queues",
             "waits",
+            "retirements",
             "waits_omitted",
             "full_queues",
             "lost_order",
@@ -188,8 +189,12 @@ final class RingHealth {
         return value.isNull() ? "-" : RingReport.printable(value.asText());
     }
 
+    boolean isOrdered() {
+        return ring.path("ordered").asBoolean();
+    }
+
     String waits() {
-        return OrderReport.waits(ring) + PauseReport.leftBehind(ring);
+        return OrderReport.waits(ring) + RetirementReport.running(ring) + PauseReport.leftBehind(ring);
     }
 
     /** The ring's message counts and hot keys; with {@code observed}, also those of each destination. */
@@ -219,8 +224,13 @@ final class RingHealth {
 
     /** What a change would do to the ring's traffic. */
     MovedTraffic forecast(RingChange<String> change) {
+        return forecast(change, Set.of());
+    }
+
+    /** @param retiring the queues whose backlogs move with their keys */
+    MovedTraffic forecast(RingChange<String> change, Set<String> retiring) {
         return MovedTraffic.of(Json.MAPPER.valueToTree(
-                new RingForecast<>(change, ring, RingFile::shown, this::destination).document()));
+                new RingForecast<>(change, ring, RingFile::shown, this::destination, retiring).document()));
     }
 
     /** The share of all keys that a change moves to destinations that are down. */

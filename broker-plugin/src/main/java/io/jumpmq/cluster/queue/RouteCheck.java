@@ -67,7 +67,11 @@ final class RouteCheck {
             return true;
         }
         vhost.routeOrDrop(exchange, message, routing);
-        if (routing.queues().size() == 1 && routing.queues().get(0) == queue) {
+        // A router that does not know of a detour sends no epoch, so the queue could not refuse its publishes in the
+        // end.
+        if (routing.queues().size() == 1
+                && routing.queues().get(0) == queue
+                && vhost.retirements().of(queue) == null) {
             return false;
         }
         for (int i = 0; i < routing.visited().size(); i++) {

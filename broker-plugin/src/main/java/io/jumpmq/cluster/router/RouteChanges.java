@@ -36,6 +36,10 @@ final class RouteChanges {
     private static void mark(Change change, BitSet slots) {
         if (change instanceof Change.OfRing ofBindings) {
             slots.set(slot(ofBindings.exchange()));
+        } else if (change instanceof Change.RetirementSet set) {
+            slots.set(slot(set.retirement().exchange()));
+        } else if (change instanceof Change.RetirementEnded ended) {
+            slots.set(slot(ended.exchange()));
         } else if (change instanceof Change.ExchangeDeclared declared) {
             slots.set(slot(declared.name()));
         } else if (change instanceof Change.QueueDeclared || change instanceof Change.QueueDeleted) {

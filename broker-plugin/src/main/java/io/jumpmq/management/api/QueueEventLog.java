@@ -80,6 +80,25 @@ public final class QueueEventLog {
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",
                     retrying.exchange(),
                     retrying.destination());
+        } else if (event instanceof QueueEvent.Retiring retiring) {
+            SERVER.info(
+                    "{} is retiring from exchange '{}': moving {} messages to their keys' new queues",
+                    queue,
+                    retiring.exchange(),
+                    retiring.messages());
+        } else if (event instanceof QueueEvent.RetirementStalled stalled) {
+            SERVER.warn(
+                    "{}: its retirement from exchange '{}' waits because {}",
+                    queue,
+                    stalled.exchange(),
+                    stalled.obstacle());
+        } else if (event instanceof QueueEvent.RetirementEnded ended) {
+            SERVER.info(
+                    "{}: its retirement from exchange '{}' has ended; this node moved {} messages, and {} are left",
+                    queue,
+                    ended.exchange(),
+                    ended.moved(),
+                    ended.left());
         } else if (event instanceof QueueEvent.StateLost lost) {
             SERVER.warn(
                     "{}: cannot read the state record at position {}. No message is lost, but the queue may have"

@@ -34,10 +34,22 @@ public final class RingForecast<D> {
     private final JsonNode status;
     private final Function<D, String> names;
     private final Function<D, JsonNode> destinations;
+    private final Set<D> retiring;
 
     /** @param destinations gives a destination's document, or a missing node if it does not exist */
     public RingForecast(
             RingChange<D> change, JsonNode status, Function<D, String> names, Function<D, JsonNode> destinations) {
+        this(change, status, names, destinations, Set.of());
+    }
+
+    /** @param retiring the queues whose backlogs move with their keys */
+    public RingForecast(
+            RingChange<D> change,
+            JsonNode status,
+            Function<D, String> names,
+            Function<D, JsonNode> destinations,
+            Set<D> retiring) {
+        this.retiring = retiring;
         this.change = change;
         this.status = status;
         this.names = names;
@@ -106,7 +118,8 @@ public final class RingForecast<D> {
         map.put(
                 "warnings",
                 new RingWarnings<>(change, names)
-                        .ofExchange(destinations, status.path("ordered").asBoolean()));
+                        .ofExchange(
+                                destinations, retiring, status.path("ordered").asBoolean()));
         return map;
     }
 
@@ -147,6 +160,7 @@ public final class RingForecast<D> {
     /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
     private @Nullable Map<String, @Nullable Object> longestWait() {
         return RingWarnings.losing(change).stream()
+                .filter(queue -> !retiring.contains(queue))
                 .map(destinations)
                 .filter(queue -> queue.path("destination_type").asText().equals("queue"))
                 .max(Comparator.<JsonNode>comparingDouble(RingForecast::secondsToSettle)

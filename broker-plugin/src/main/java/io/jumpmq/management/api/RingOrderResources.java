@@ -33,14 +33,17 @@ final class RingOrderResources {
     private static final String FULL = "full/";
 
     private final Node node;
+    private final RetirementResources retirements;
     private final Function<Call, List<ScatterGather.Part>> counts;
 
-    RingOrderResources(Node node, ScatterGather gathering) {
+    RingOrderResources(Node node, ScatterGather gathering, RetirementResources retirements) {
         this.node = node;
+        this.retirements = retirements;
         this.counts = gathering.each("waits of a ring", this::ownCounts);
     }
 
     void addTo(Routes routes) {
+        retirements.addTo(routes);
         routes.post("/rings/{vhost}/{exchange}/release", Call::vhost, this::release);
     }
 
@@ -71,6 +74,7 @@ final class RingOrderResources {
                         .limit(MAX_WAITS)
                         .map(wait -> document(wait, messages.get(id(wait))))
                         .toList());
+        map.put("retirements", retirements.documents(call));
         map.put("waits_omitted", Math.max(0, waits.size() - MAX_WAITS));
         map.put(
                 "full_queues",

@@ -53,7 +53,7 @@ final class RingResources {
     RingResources(Node node, ScatterGather gathering, QueueDocuments queues, RingPauses pauses) {
         this.node = node;
         this.pauses = pauses;
-        this.order = new RingOrderResources(node, gathering);
+        this.order = new RingOrderResources(node, gathering, new RetirementResources(node, gathering, pauses));
         this.status = new RingStatus(node, gathering, queues, order, pauses, RingResources::router);
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
@@ -89,7 +89,7 @@ final class RingResources {
     }
 
     /** As for a binding. Write permission on the destinations is checked once the body names them. */
-    private static void requireChangeable(Call call) {
+    static void requireChangeable(Call call) {
         VirtualHost vhost = call.vhost();
         router(call, vhost);
         call.require(vhost, Operation.READ, "exchange", call.at("exchange"));
@@ -255,7 +255,7 @@ final class RingResources {
                 entry -> gives(entry.change(), weights));
     }
 
-    private static OptionalLong ifEpoch(Fields fields) {
+    static OptionalLong ifEpoch(Fields fields) {
         return fields.has("if_epoch") ? OptionalLong.of(fields.number("if_epoch", 0)) : OptionalLong.empty();
     }
 

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -73,7 +74,7 @@ public final class RingWarnings<D> {
     }
 
     /** All warnings for the ring of a running broker. */
-    List<Warning> ofExchange(Function<D, JsonNode> documents, boolean isOrdered) {
+    List<Warning> ofExchange(Function<D, JsonNode> documents, Set<D> retiring, boolean isOrdered) {
         List<Warning> all = new ArrayList<>();
         Stream<D> missing = whose(weight -> weight.before() == 0)
                 .filter(one -> documents.apply(one).isMissingNode());
@@ -87,7 +88,7 @@ public final class RingWarnings<D> {
         add(all, "no_consumers", gaining.filter(hasNoConsumers), "keys move to queues without consumers: ");
 
         ToLongFunction<D> backlog = one -> documents.apply(one).path("messages").asLong();
-        Stream<D> leaving = whose(weight -> weight.after() == 0);
+        Stream<D> leaving = whose(weight -> weight.after() == 0).filter(one -> !retiring.contains(one));
         add(
                 all,
                 "stranded",
@@ -95,7 +96,9 @@ public final class RingWarnings<D> {
                 "these queues leave the ring with a backlog and without consumers: ");
 
         if (!isOrdered) {
-            List<D> losing = losing(change);
+            List<D> losing = losing(change).stream()
+                    .filter(one -> !retiring.contains(one))
+                    .toList();
             String risk =
                     "the ring is not ordered (x-ordered), so a moved key's newer messages may overtake its older ones. ";
             add(

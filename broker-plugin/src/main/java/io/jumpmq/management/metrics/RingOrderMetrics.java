@@ -40,6 +40,16 @@ final class RingOrderMetrics {
                         "Waits of an ordered ring that x-ordered-timeout ended",
                         router.timeouts().sum(),
                         labels);
+                families.gauge(
+                        "ring_retiring_queues",
+                        "Queues that have left a ring and are moving their messages",
+                        vhost.retirements().of(exchange.name()).size(),
+                        labels);
+                families.counter(
+                        "ring_retired_messages",
+                        "Messages that this node has moved out of a ring's retiring queues",
+                        router.retiredMessages().sum(),
+                        labels);
                 messages(vhost, waits)
                         .forEach((pair, count) -> families.gauge(
                                 "ring_wait_messages",

@@ -40,6 +40,7 @@ const CAUSES = {
     released: queue => `an operator released the wait for ${queue}`,
     deleted: queue => `${queue} was deleted with unacknowledged deliveries`,
     moved: queue => `an operator moved messages out of ${queue} during the wait`,
+    interrupted: queue => `the retirement of ${queue} ended before its backlog had moved`,
 };
 
 /** Marks a change of the history after which the ring gave up order. */

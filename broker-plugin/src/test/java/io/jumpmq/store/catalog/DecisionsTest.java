@@ -14,6 +14,7 @@ import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VhostLimits;
@@ -334,7 +335,8 @@ class DecisionsTest {
         Set<Class<?>> all = new HashSet<>(List.of(Command.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.InVirtualHost.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.OfShovel.class.getPermittedSubclasses()));
-        all.removeAll(List.of(Command.InVirtualHost.class, Command.OfShovel.class));
+        all.addAll(List.of(Command.OfRetirement.class.getPermittedSubclasses()));
+        all.removeAll(List.of(Command.InVirtualHost.class, Command.OfShovel.class, Command.OfRetirement.class));
         all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates those.
         assertThat(seen).as("kinds").isEqualTo(all);
     }
@@ -676,6 +678,15 @@ class DecisionsTest {
             };
         }
 
+        private Command ofRetirements() {
+            Retirement retirement = new Retirement(exchange(), queue(), 1, 1, 0, 2, List.of(1));
+            return switch (random.nextInt(6)) {
+                case 0 -> new Command.CancelRetirement(vhost(), exchange(), queue());
+                case 1 -> new Command.AdvanceRetirement(vhost(), retirement, random.nextBoolean());
+                default -> new Command.RetireQueues(vhost(), exchange(), List.of(queue()), OptionalLong.empty());
+            };
+        }
+
         private Command ofShovels() {
             FieldTable value =
                     FieldTable.of(Map.of("src-uri", "amqp://", "dest-uri", "amqp://", "src-queue", name("a", "b")));
@@ -708,7 +719,8 @@ class DecisionsTest {
         }
 
         Command next() {
-            return switch (random.nextInt(30)) {
+            return switch (random.nextInt(32)) {
+                case 30, 31 -> ofRetirements();
                 case 29 -> ofShovels();
                 case 28 -> ofDrains();
                 case 20 -> topicPermission();

@@ -129,6 +129,8 @@ public final class ChangeCodec {
             .add(73, Change.WaitsBegun.class)
             .add(74, Change.WaitsEnded.class)
             .add(75, Change.OrderLost.class)
+            .add(76, Change.RetirementSet.class)
+            .add(77, Change.RetirementEnded.class)
             .add(80, Change.ShovelSet.class)
             .add(81, Change.ShovelDeleted.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));

@@ -79,6 +79,9 @@ public final class CommandCodec {
             .add(72, Command.RaiseQueueEpoch.class)
             .add(73, Command.TimeOutWaits.class)
             .add(74, Command.RecordLostOrder.class)
+            .add(76, Command.RetireQueues.class)
+            .add(77, Command.AdvanceRetirement.class)
+            .add(78, Command.CancelRetirement.class)
             .add(79, Command.SetShovel.class)
             .add(80, Command.DeleteShovel.class)
             .add(81, Command.FinishShovel.class);

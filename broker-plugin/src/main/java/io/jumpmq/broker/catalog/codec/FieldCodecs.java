@@ -60,6 +60,7 @@ final class FieldCodecs {
         put(long.class, LONG);
         put(Long.class, LONG);
         put(int.class, LONG.map(Long::intValue, Integer::longValue));
+        put(Integer.class, LONG.map(Long::intValue, Integer::longValue));
         put(boolean.class, BOOLEAN);
         put(FieldTable.class, TABLE);
         put(UUID.class, new Codec<>(FieldCodecs::writeUuid, in -> new UUID(in.readLong(), in.readLong())));

@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.PlacementTag;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
+import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -59,7 +60,8 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
-        List<Change> changes = RingWaitDecisions.complete(catalog, command.accept(new Decisions(catalog)));
+        List<Change> decided = RetirementRules.complete(catalog, command.accept(new Decisions(catalog)));
+        List<Change> changes = RingWaitDecisions.complete(catalog, decided);
         changes.forEach(ChangeCodec::require);
         return changes;
     }
@@ -169,6 +171,21 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> restoreRing(Command.RestoreRing command) {
         return Rings.restore(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> retireQueues(Command.RetireQueues command) {
+        return RetirementRules.begin(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> advanceRetirement(Command.AdvanceRetirement command) {
+        return RetirementRules.advance(vhost(command), command);
+    }
+
+    @Override
+    public List<Change> cancelRetirement(Command.CancelRetirement command) {
+        return RetirementRules.cancel(vhost(command), command);
     }
 
     @Override

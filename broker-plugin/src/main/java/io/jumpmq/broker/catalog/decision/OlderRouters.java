@@ -60,6 +60,8 @@ public final class OlderRouters {
             return OptionUpgrade.isAuto(set.policy()) ? "a policy with the balance auto" : null;
         } else if (change instanceof Change.MemberWeightsSet set) {
             return ElasticUpgrade.hasFraction(set.weights()) ? "a weight below 1" : null;
+        } else if (change instanceof Change.RetirementSet) {
+            return "retiring a queue";
         }
         return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= LAST_TAG
                 ? null

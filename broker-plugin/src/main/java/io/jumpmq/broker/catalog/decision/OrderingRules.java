@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -26,6 +27,7 @@ public final class OrderingRules {
 
     /** Before a command enters the cluster's log: an older member would ignore the argument, and not read the rest. */
     public static void requireProposable(Command command, Catalog catalog) {
+        RetirementRules.requireProposable(command, catalog.cluster());
         if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS) && needsOrdering(command, catalog)) {
             throw refused("ordered rings are not supported by all nodes of the cluster: finish the upgrade first");
         }
@@ -50,6 +52,8 @@ public final class OrderingRules {
         } else if (command.catalogVersion() < ClusterRecord.BOUNDED_WAITS
                 && catalog.vhosts().stream().anyMatch(vhost -> vhost.ringWaits().hasLostOrders())) {
             throw AdmissionRefusal.unsupported(command, "records of the waits that ordered rings gave up");
+        } else if (RetirementRules.excludes(command.catalogVersion(), catalog)) {
+            throw AdmissionRefusal.unsupported(command, "retiring queues");
         }
     }
 

@@ -40,6 +40,10 @@ final class RingWaitDecisions {
     private final RingWaits ringWaits;
     private final Map<String, RingDraft> rings = new TreeMap<>();
     private final Set<Long> deleted = new HashSet<>();
+
+    /** No queue waits for these, because their detours keep their keys in order. */
+    private final Set<Long> retiring = new HashSet<>();
+
     private final Set<Change> ended = new HashSet<>();
 
     /** By queue id, the epoch up to which all of its drains end. */
@@ -68,6 +72,8 @@ final class RingWaitDecisions {
                 in.apply(exchange.vhost()).rings.remove(exchange.name());
             } else if (change instanceof Change.QueueDeleted queue) {
                 in.apply(queue.vhost()).delete(queue.name());
+            } else if (change instanceof Change.RetirementSet set) {
+                in.apply(set.vhost()).retiring.add(set.retirement().queueId());
             } else if (change instanceof Change.WaitEnded ringWait) {
                 in.apply(ringWait.vhost()).ended.add(ringWait);
             } else if (change instanceof Change.WaitsEnded all) {
@@ -152,7 +158,7 @@ final class RingWaitDecisions {
         for (Movement.Flow<RingMember> flow : change.movement().flows()) {
             QueueRecord to = queueOf(flow.to());
             for (Losing from : previousOwners(exchange, flow.from())) {
-                if (to == null || to.id() != from.id()) {
+                if ((to == null || to.id() != from.id()) && !retiring.contains(from.id())) {
                     Set<Long> gaining = moves.computeIfAbsent(from, unused -> new TreeSet<>());
                     if (to != null) {
                         gaining.add(to.id());

@@ -185,6 +185,9 @@ public final class CatalogDifference {
             return List.of("drain", one);
         } else if (change instanceof Change.OrderLost one) {
             return List.of("lost order", one);
+        } else if (change instanceof Change.RetirementSet one) {
+            return List.of(
+                    "retirement", one.retirement().queueId(), one.retirement().exchange());
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());
         } else if (change instanceof Change.PermissionSet one) {
@@ -226,6 +229,9 @@ public final class CatalogDifference {
         } else if (change instanceof Change.WaitBegun one) {
             return new Change.WaitEnded(
                     one.vhost(), one.ringWait().queueId(), one.ringWait().epoch());
+        } else if (change instanceof Change.RetirementSet one) {
+            return new Change.RetirementEnded(
+                    one.vhost(), one.retirement().exchange(), one.retirement().queue());
         } else if (change instanceof Change.UserPut one) {
             return new Change.UserDeleted(one.name());
         } else if (change instanceof Change.PermissionSet one) {

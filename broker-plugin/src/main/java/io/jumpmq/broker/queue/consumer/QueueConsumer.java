@@ -32,6 +32,7 @@ public final class QueueConsumer {
     private int unwrittenBytes;
 
     private boolean isThrottled;
+    private boolean isPaused;
 
     private int prefetch;
     private boolean needsCredit;
@@ -242,12 +243,18 @@ public final class QueueConsumer {
         isThrottled = on;
     }
 
+    /** A paused consumer has no room, because its queue is retiring. */
+    public void setPaused(boolean on) {
+        isPaused = on;
+    }
+
     /** Whether it has room for a message; if it has to ask for credit, then its turn is the time to ask. */
     public boolean hasRoom() {
         return windowBytes > 0
                 && !wantsCredit
                 && !isHeldBack
                 && !isThrottled
+                && !isPaused
                 && (noAck || prefetch == 0 || unacknowledged < prefetch);
     }
 

@@ -31,6 +31,8 @@ public final class Consumers {
     /** Those whose credit goes back once they have what is ready. */
     private final List<QueueConsumer> draining = new ArrayList<>();
 
+    private boolean isPaused;
+
     private record Awaited(QueueConsumer consumer, long untilMillis) {}
 
     public Consumers(boolean singleActive, Dispatcher dispatcher) {
@@ -45,6 +47,7 @@ public final class Consumers {
 
     /** Adds a consumer that {@linkplain #mayJoin may join}. */
     public void add(QueueConsumer consumer) {
+        consumer.setPaused(isPaused);
         all.add(consumer);
         dispatcher.add(consumer);
     }
@@ -128,6 +131,17 @@ public final class Consumers {
     /** See {@link Dispatcher#resume}. */
     public void resume(@Nullable QueueConsumer consumer) {
         dispatcher.resume(consumer);
+    }
+
+    /** While they are paused, no consumer gets a message. */
+    public void setPaused(boolean on) {
+        isPaused = on;
+        all.forEach(consumer -> consumer.setPaused(on));
+        all.forEach(dispatcher::resume);
+    }
+
+    public boolean isPaused() {
+        return isPaused;
     }
 
     public int count() {

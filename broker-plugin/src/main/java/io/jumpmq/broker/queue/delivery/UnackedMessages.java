@@ -99,7 +99,7 @@ public final class UnackedMessages {
     }
 
     /** A message; null: it is not there, or was handed out once more since that attempt. */
-    @Nullable QueueEntry get(long position, int attempt) {
+    public @Nullable QueueEntry get(long position, int attempt) {
         int at = find(position);
         return attempts[at] == attempt ? entries[at] : null;
     }

@@ -3,9 +3,11 @@ package io.jumpmq.broker.queue.port;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A queue as it runs on the node that leads it. Call these methods on the queue's loop, and pass the callbacks of its log on to it.
@@ -42,6 +44,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /** Whether it blocks publishers, because an ordered ring's wait holds more than its length limit. Any thread. */
     boolean isGateFull();
+
+    /** Null unless it is retiring from a ring. Any thread; a moment old. */
+    @Nullable RetirementProgress retirementProgress();
 
     /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);

@@ -1,0 +1,38 @@
+package io.jumpmq.broker.catalog;
+
+import java.util.List;
+
+/**
+ * A queue has left a ring, and its leader moves its messages to their keys' new queues. Until the queue is empty, its former
+ * keys take a <i>detour</i> through it, so that no newer message overtakes the backlog.
+ *
+ * @param ringEpoch the ring's epoch after the queue left
+ * @param epoch publishes on the detour carry this {@linkplain QueueRecord#epoch epoch}. The queue refuses them once it has a
+ *     higher one
+ * @param bucketCount the number of buckets that the ring had with the queue
+ * @param buckets those that the queue owned, ascending; none if there is no detour
+ */
+public record Retirement(
+        String exchange,
+        String queue,
+        long queueId,
+        long ringEpoch,
+        long epoch,
+        int bucketCount,
+        List<Integer> buckets) {
+    public Retirement {
+        buckets = List.copyOf(buckets);
+    }
+
+    public boolean hasDetour() {
+        return !buckets.isEmpty();
+    }
+
+    Retirement withEpoch(long next) {
+        return new Retirement(exchange, queue, queueId, ringEpoch, next, bucketCount, buckets);
+    }
+
+    Retirement withoutDetour() {
+        return new Retirement(exchange, queue, queueId, ringEpoch, epoch, 0, List.of());
+    }
+}

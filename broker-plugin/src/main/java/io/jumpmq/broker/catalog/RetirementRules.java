@@ -1,0 +1,204 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Decides which {@linkplain Retirement retirements} begin, advance and end. Changes nothing. */
+public final class RetirementRules {
+    /** The most queues that may retire from one ring at a time. Each costs publishers one more bucket lookup. */
+    public static final int MAX_PER_RING = 100;
+
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has retirements. */
+    public static final int VERSION = 6;
+
+    private RetirementRules() {}
+
+    /** A queue that already retires from this ring continues. One that is not on the ring needs no detour. */
+    public static List<Change> begin(VirtualHost vhost, Command.RetireQueues command) {
+        RingState<RingMember> ring = Rings.require(vhost, command.exchange()).state();
+        ExchangeRecord exchange = vhost.requireExchange(command.exchange());
+        if (command.ifEpoch().orElse(ring.epoch()) != ring.epoch()) {
+            throw new StaleEpochException(exchange, command.ifEpoch().getAsLong(), ring.epoch());
+        }
+        List<QueueRecord> queues = command.queues().stream()
+                .distinct()
+                .map(name -> requireRetirable(vhost, name, exchange))
+                .filter(queue -> vhost.retirements().of(queue) == null)
+                .toList();
+        if (queues.isEmpty()) {
+            return List.of();
+        } else if (vhost.retirements().of(exchange.name()).size() + queues.size() > MAX_PER_RING) {
+            throw refused(exchange, "at most " + MAX_PER_RING + " queues can retire at a time");
+        }
+        requireSuccessors(exchange, ring, queues);
+        List<Command.Weight> weights = queues.stream()
+                .filter(exchange.current::containsKey)
+                .map(queue -> new Command.Weight(DestinationKind.QUEUE, queue.name(), 0))
+                .toList();
+        long ringEpoch =
+                Rings.plan(vhost, exchange.name(), weights).change().after().epoch();
+        List<Change> changes = new ArrayList<>();
+        for (QueueRecord queue : queues) {
+            List<Integer> buckets = IntStream.range(0, ring.bucketCount())
+                    .filter(bucket -> queue.equals(ring.destinationAt(bucket).destination()))
+                    .boxed()
+                    .toList();
+            changes.add(new Change.RetirementSet(
+                    vhost.name(),
+                    new Retirement(
+                            exchange.name(),
+                            queue.name(),
+                            queue.id(),
+                            ringEpoch,
+                            queue.epoch(),
+                            ring.bucketCount(),
+                            buckets)));
+        }
+        if (!weights.isEmpty()) { // Last, so that a publisher that sees the new ring also sees the detours.
+            changes.add(new Change.WeightsSet(vhost.name(), exchange.name(), weights));
+        }
+        return changes;
+    }
+
+    private static QueueRecord requireRetirable(VirtualHost vhost, String queueName, ExchangeRecord exchange) {
+        QueueRecord queue = vhost.requireQueue(queueName).requireOrdinary();
+        Retirement running = vhost.retirements().of(queue);
+        String name = "queue '" + queue.name() + "'";
+        if (queue.isExclusive()) {
+            throw refused(exchange, name + " is exclusive to its connection");
+        } else if (running != null && !running.exchange().equals(exchange.name())) {
+            throw refused(exchange, name + " is already retiring from exchange '" + running.exchange() + "'");
+        }
+        queue.incoming.stream()
+                .map(binding -> binding.source().name())
+                .filter(source -> !source.equals(exchange.name()))
+                .sorted()
+                .findFirst()
+                .ifPresent(source -> {
+                    throw refused(
+                            exchange,
+                            name + " is also bound to exchange '" + source
+                                    + "', whose messages would move too; unbind it from that exchange first");
+                });
+        return queue;
+    }
+
+    private static void requireSuccessors(
+            ExchangeRecord exchange, RingState<RingMember> ring, List<QueueRecord> leaving) {
+        Set<RingMember> remaining = new LinkedHashSet<>(ring.weights().keySet());
+        leaving.forEach(queue -> remaining.remove(new RingMember(queue)));
+        if (remaining.isEmpty()) {
+            throw refused(exchange, "no queue would be left to take the messages; bind another queue first");
+        } else if (remaining.stream().anyMatch(member -> !member.destination().isQueue())) {
+            throw refused(exchange, "exchanges are bound to the ring, and messages can move only to queues");
+        }
+    }
+
+    /** Does nothing if the retirement has changed since its leader saw it. */
+    public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command) {
+        Retirement seen = command.retirement();
+        QueueRecord queue = vhost.queue(seen.queue());
+        if (queue == null || !seen.equals(vhost.retirements().of(queue))) {
+            return List.of();
+        } else if (command.reopens()) {
+            return List.of(new Change.RetirementSet(vhost.name(), seen.withEpoch(queue.epoch())));
+        }
+        return List.of(
+                seen.hasDetour() ? new Change.RetirementSet(vhost.name(), seen.withoutDetour()) : end(vhost, seen));
+    }
+
+    public static List<Change> cancel(VirtualHost vhost, Command.CancelRetirement command) {
+        Retirement running = vhost.retirements().of(vhost.requireQueue(command.queue()));
+        if (running == null || !running.exchange().equals(command.exchange())) {
+            throw new AmqpException(
+                    ReplyCode.NOT_FOUND,
+                    "queue '" + command.queue() + "' is not retiring from "
+                            + vhost.requireExchange(command.exchange()));
+        }
+        return interrupt(vhost, running).toList();
+    }
+
+    /** A command's changes, after the ends of the retirements whose queues it binds or deletes, or whose rings it deletes. */
+    public static List<Change> complete(Catalog catalog, List<Change> changes) {
+        Set<Change> endings = new LinkedHashSet<>();
+        for (Change change : changes) {
+            if (change instanceof Change.QueueDeleted deleted) {
+                ofQueue(catalog.requireVhost(deleted.vhost()), deleted.name(), endings);
+            } else if (change instanceof Change.BindingAdded added && added.kind() == DestinationKind.QUEUE) {
+                ofQueue(catalog.requireVhost(added.vhost()), added.destination(), endings);
+            } else if (change instanceof Change.OfRing ofRing && !(change instanceof Change.BindingRemoved)) {
+                ofReturned(catalog.requireVhost(ofRing.vhost()), ofRing, endings);
+            } else if (change instanceof Change.ExchangeDeleted deleted) {
+                VirtualHost vhost = catalog.requireVhost(deleted.vhost());
+                vhost.retirements().of(deleted.name()).forEach(one -> endings.add(end(vhost, one)));
+            }
+        }
+        return endings.isEmpty()
+                ? changes
+                : Stream.concat(endings.stream(), changes.stream()).toList();
+    }
+
+    private static void ofQueue(VirtualHost vhost, String name, Set<Change> endings) {
+        QueueRecord queue = vhost.queue(name);
+        Retirement running = queue == null ? null : vhost.retirements().of(queue);
+        if (running != null) {
+            interrupt(vhost, running).forEach(endings::add);
+        }
+    }
+
+    /** New weights or a restored ring may bind a queue that retires from any ring of the virtual host. */
+    private static void ofReturned(VirtualHost vhost, Change.OfRing change, Set<Change> endings) {
+        if (!vhost.retirements().isEmpty()
+                && vhost.requireExchange(change.exchange()).hasRing()) {
+            RingDraft draft = new RingDraft(vhost, change.exchange());
+            draft.apply(change);
+            draft.change().after().weights().keySet().stream()
+                    .map(RingMember::destination)
+                    .filter(destination -> destination.isQueue())
+                    .map(destination -> destination.name())
+                    .sorted()
+                    .forEach(name -> ofQueue(vhost, name, endings));
+        }
+    }
+
+    /** If a detour ends early, newer messages overtake those that are left in the queue. */
+    private static Stream<Change> interrupt(VirtualHost vhost, Retirement running) {
+        LostOrder lost =
+                new LostOrder(running.ringEpoch(), running.queueId(), running.queue(), LostOrder.Cause.INTERRUPTED, 0);
+        return running.hasDetour()
+                ? Stream.of(new Change.OrderLost(vhost.name(), running.exchange(), lost), end(vhost, running))
+                : Stream.of(end(vhost, running));
+    }
+
+    private static Change end(VirtualHost vhost, Retirement running) {
+        return new Change.RetirementEnded(vhost.name(), running.exchange(), running.queue());
+    }
+
+    /** Before a command enters the cluster's log: an older member could not read it. */
+    public static void requireProposable(Command command, ClusterRecord cluster) {
+        if (command instanceof Command.OfRetirement && !cluster.allKnow(VERSION)) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "retiring a queue is not supported by all nodes of the cluster: finish the upgrade first");
+        }
+    }
+
+    /** Whether a node of this catalog version could not follow the catalog. */
+    public static boolean excludes(int catalogVersion, Catalog catalog) {
+        return catalogVersion < VERSION
+                && catalog.vhosts().stream()
+                        .anyMatch(vhost -> !vhost.retirements().isEmpty());
+    }
+
+    private static AmqpException refused(ExchangeRecord exchange, String reason) {
+        return new AmqpException(ReplyCode.PRECONDITION_FAILED, "cannot retire from " + exchange + ": " + reason);
+    }
+}

@@ -1,0 +1,262 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.catalog.Retirements;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.RemainingTtl;
+import io.jumpmq.broker.queue.dedup.Exemption;
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.Publication;
+import io.jumpmq.broker.queue.port.PublishOutcome;
+import io.jumpmq.broker.queue.port.RouteVersion;
+import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.transfer.Pacing;
+import io.jumpmq.broker.transfer.Transfer;
+import io.jumpmq.broker.transfer.Transfer.Sending;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Both ends of the {@link Transfer} that empties a retiring queue: it fetches from the queue's core, and publishes each message
+ * to the queue that its key has now. On the queue's loop.
+ */
+final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
+    private final Catalog catalog;
+    private final Retirements retirements;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final QueueMailbox mailbox;
+    private final MessageQueue core;
+    private final Forwarder forwarder;
+    private final ConsistentHashRouter ring;
+    private final Pacing pacing;
+    private final Transfer transfer;
+
+    /** The keys in flight to queues that may refuse one message and accept the next. Each has only one message in flight. */
+    private final Set<Long> exclusiveKeys = new HashSet<>();
+
+    /** The {@link Catalog#routingVersion} by which all messages in flight were routed. */
+    private long routingVersion;
+
+    private int unanswered;
+    private boolean isRequested;
+    private boolean isFetching;
+    private boolean isStopping;
+    private boolean hasEnded;
+
+    /** Why the last attempt failed, until a message is accepted again. */
+    private @Nullable String failure;
+
+    BacklogMove(
+            LeaderContext leader,
+            MessageQueue core,
+            Forwarder forwarder,
+            Retirements retirements,
+            ConsistentHashRouter ring) {
+        this.catalog = leader.node().commands().catalog();
+        this.queue = leader.queue();
+        this.retirements = retirements;
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
+        this.core = core;
+        this.forwarder = forwarder;
+        this.ring = ring;
+        this.pacing = leader.node().backpressure().pacing(loop);
+        this.transfer = new Transfer(this, this, Transfer.UNLIMITED, this);
+        pacing.start(transfer);
+        transfer.start();
+    }
+
+    long moved() {
+        return transfer.transferred();
+    }
+
+    /** Sends a failed or blocked message again. */
+    void retry() {
+        transfer.retry();
+        transfer.resume();
+    }
+
+    /** Sends no more messages. Those that have not moved return to their places. */
+    void cancel() {
+        isStopping = true;
+        transfer.stop();
+    }
+
+    boolean hasEnded() {
+        return hasEnded;
+    }
+
+    /** What keeps the next message from moving; null if this class does not know. */
+    @Nullable String obstacle() {
+        if (failure != null) {
+            return failure;
+        } else if (!pacing.alarm().isEmpty()) {
+            return "a resource alarm blocks publishers: " + pacing.alarm();
+        } else if (deliveries() > 0) {
+            return "consumers have not acknowledged all their deliveries";
+        }
+        return transfer.held() > 0 ? "another queue is not accepting messages" : null;
+    }
+
+    /** The unacknowledged messages of clients. A later message of their keys must not move before they are settled. */
+    private int deliveries() {
+        return core.unacknowledged() - transfer.held();
+    }
+
+    // The source.
+
+    /** Offers as many messages as the transfer asks for. To be called after each piece of the queue's work. */
+    void fetch() {
+        if (isFetching) {
+            return;
+        }
+        isFetching = true;
+        long now = loop.nowMillis();
+        while (isRequested && !isStopping && core.ready() > 0 && deliveries() <= 0 && !core.awaitsLoad(true, now)) {
+            Delivery delivery = core.get(false, now);
+            if (delivery == null) {
+                break;
+            }
+            isRequested = false;
+            transfer.offer(delivery);
+        }
+        isFetching = false;
+    }
+
+    @Override
+    public void start(Transfer started) {}
+
+    @Override
+    public void request() {
+        if (!isRequested && !isFetching) {
+            mailbox.send(loop, () -> {}); // A fetch follows any work.
+        }
+        isRequested = true;
+    }
+
+    @Override
+    public void acknowledge(Delivery delivery) {
+        failure = null;
+        ring.retiredMessages().increment();
+        mailbox.run(() -> core.acknowledge(delivery, loop.nowMillis()));
+    }
+
+    @Override
+    public void stop(List<Delivery> kept, Runnable stopped) {
+        mailbox.send(loop, () -> {
+            core.settle(Settlement.RELEASE, kept, loop.nowMillis());
+            stopped.run();
+        });
+    }
+
+    // The target.
+
+    @Override
+    public Sending send(Delivery delivery, Transfer.Answer answer) {
+        long version = catalog.routingVersion();
+        Retirement retirement = retirements.of(queue);
+        long hash = ring.hashOf(delivery.message());
+        QueueRecord target = retirement == null ? null : targetOf(hash, retirement);
+        long epoch = target == null ? 0 : retirements.routeEpoch(target);
+        // After a change of the routes, a message could overtake an earlier one that is about to be refused.
+        if (catalog.isChanging()
+                || catalog.routingVersion() != version
+                || (unanswered > 0 && version != routingVersion)) {
+            return Sending.BLOCKED;
+        } else if (retirement == null || mailbox.isClosed() || !forwarder.maySend()) {
+            return Sending.BLOCKED;
+        } else if (target == null) {
+            throw new AmqpException(ReplyCode.NOT_FOUND, "the ring has no queue for the next message");
+        }
+        boolean isExclusive = target.settings().mayRefuse();
+        if ((isExclusive && exclusiveKeys.contains(hash)) || !pacing.admit(delivery.message(), target.port())) {
+            return Sending.BLOCKED;
+        } else if (isExclusive) {
+            exclusiveKeys.add(hash);
+        }
+        routingVersion = version;
+        unanswered++;
+        forwarder.countSent();
+        Publication publication = new Publication(
+                forTarget(delivery, target),
+                0,
+                0,
+                /* retriesRefusal= */ true,
+                1,
+                loop,
+                (sent, outcome) -> {
+                    unanswered--;
+                    if (isExclusive) {
+                        exclusiveKeys.remove(hash);
+                    }
+                    report(outcome, target, answer);
+                    forwarder.countAnswer();
+                });
+        if (delivery.redelivered()) {
+            publication.markResent();
+        }
+        target.port()
+                .publish(
+                        loop,
+                        publication.routedBy(new RouteVersion(epoch, RouteVersion.CURRENT, RouteVersion.NO_ROUND)));
+        return Sending.SENT;
+    }
+
+    /** A key may pass through the queues that have retired since this one. */
+    private @Nullable QueueRecord targetOf(long hash, Retirement retirement) {
+        return ring.destinationOf(hash, retirement.hasDetour() ? retirement.ringEpoch() : 0) instanceof QueueRecord next
+                ? next
+                : null;
+    }
+
+    /** The target may know the message's id from an earlier retirement of its own, and must not discard the only copy. */
+    private Message forTarget(Delivery delivery, QueueRecord target) {
+        boolean deduplicates = target.settings().deduplication().isEnabled();
+        Message message = deduplicates ? Exemption.grant(delivery.message()) : delivery.message();
+        long expiry = core.expiryOf(delivery);
+        return expiry == QueueEntry.NEVER ? message : RemainingTtl.attach(message, expiry - loop.nowMillis());
+    }
+
+    private static void report(PublishOutcome outcome, QueueRecord target, Transfer.Answer answer) {
+        String problem = switch (outcome) {
+            case ACCEPTED -> null;
+            case REFUSED -> "is full";
+            case DELETED -> "was deleted";
+            case STALE -> "has a newer version of the ring";
+            case UNROUTABLE, UNREACHABLE, UNKNOWN -> "is unreachable";
+        };
+        if (problem == null) {
+            answer.accepted();
+        } else {
+            answer.failed("queue '" + target.name() + "' " + problem);
+        }
+    }
+
+    @Override
+    public void stop() {
+        pacing.stop();
+    }
+
+    // The listener.
+
+    @Override
+    public void failed(String reason) {
+        failure = reason;
+    }
+
+    @Override
+    public void ended(@Nullable AmqpException problem) {
+        hasEnded = true;
+    }
+}

@@ -1,0 +1,323 @@
+package io.jumpmq.broker.leader;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.catalog.RingWait;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.stats.RetirementProgress;
+import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.metrics.QueueEvent;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out a queue's {@link Retirement} on its leader. The catalog holds the phase, so another leader can continue. On the
+ * queue's loop. Reasons: {@code docs/decisions/0022-retirement.md}.
+ *
+ * <pre>
+ * MOVING    -> CLOSING     little is left. The queue gets a new epoch, and refuses further publishes on the detour
+ * CLOSING   -> MOVING      the rest has not moved in time, so publishers may continue
+ * CLOSING   -> FINISHING   the rest has moved, and the detour ends
+ * FINISHING -> (ended)     the messages that were still in flight to the queue have moved too
+ * </pre>
+ */
+final class RetirementWatch {
+    private static final long POLL_MILLIS = 100;
+    private static final long CLOSING_POLL_MILLIS = 2;
+
+    /** How long publishes by an outdated route may take to arrive: as long as a catalog change waits for all nodes. */
+    private static final long SETTLE_MILLIS = 1_000;
+
+    /** The longest time for which the end of a detour holds publishes back. */
+    private static final long CLOSING_MILLIS = 2_000;
+
+    private static final long STALL_MILLIS = 1_000;
+    private static final long WARNING_MILLIS = 10_000;
+    private static final long NO_MARK = Long.MAX_VALUE;
+
+    private enum Phase {
+        MOVING,
+        CLOSING,
+        FINISHING
+    }
+
+    private final LeaderContext leader;
+    private final QueueContext context;
+    private final QueueRecord queue;
+    private final Loop loop;
+    private final VirtualHost vhost;
+    private final MessageQueue core;
+    private final RingGate gate;
+    private final SafetyWaits safety;
+    private final CreditGrants grants;
+    private final Forwarder forwarder;
+
+    private volatile @Nullable RetirementProgress progress;
+    private Timer timer = Timer.NONE;
+
+    // What the catalog had at the last poll, and since when.
+    private @Nullable Retirement retirement;
+    private Phase phase = Phase.MOVING;
+    private long phaseMillis;
+
+    /** Null until messages may move. Consumers are paused exactly while it exists. */
+    private @Nullable BacklogMove move;
+
+    /** The retirement finishes with the messages below this position. */
+    private long mark = NO_MARK;
+
+    private boolean isProposing;
+    private @Nullable Command lastAccepted;
+    private long retryMillis;
+    private long movedAtPoll;
+    private long movedSinceLastPoll;
+    private long progressMillis;
+    private boolean hasWarned;
+
+    /** Publishers get credit only while the backlog is at most this, less half of the messages that have moved. */
+    private long allowance;
+
+    RetirementWatch(
+            LeaderContext leader,
+            VirtualHost vhost,
+            MessageQueue core,
+            RingGate gate,
+            SafetyWaits safety,
+            CreditGrants grants,
+            Forwarder forwarder) {
+        this.leader = leader;
+        this.context = leader.node();
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.vhost = vhost;
+        this.core = core;
+        this.gate = gate;
+        this.safety = safety;
+        this.grants = grants;
+        this.forwarder = forwarder;
+    }
+
+    /** Null unless the queue retires. Any thread; a moment old. */
+    @Nullable RetirementProgress progress() {
+        return progress;
+    }
+
+    /** A new leader starts. Its predecessor may have moved messages, so its consumers must not get the next ones. */
+    void start() {
+        core.pauseConsumers(true, loop.nowMillis());
+        leader.mailbox().run(this::poll);
+    }
+
+    /** The leader has resigned, or the queue is deleted. */
+    void stop() {
+        if (move != null) {
+            move.cancel();
+        }
+    }
+
+    /** To be called after each piece of the queue's work. */
+    void update() {
+        if (move != null) {
+            move.fetch();
+            if (phase == Phase.MOVING && retirement != null && mayClose()) {
+                propose(new Command.RaiseQueueEpoch(queue.vhost(), queue.name(), queue.id(), retirement.epoch() + 1));
+            }
+        }
+        grants.throttle(move != null && retirement != null && throttles(move));
+    }
+
+    /** Follows the catalog, and repeats itself while the queue retires. */
+    void poll() {
+        timer.cancel();
+        Retirement current = vhost.retirements().of(queue);
+        if (!Objects.equals(current, retirement) || (current != null && phaseOf(current) != phase)) {
+            enter(current);
+        }
+        if (move != null && move.hasEnded()) {
+            move = null;
+        }
+        if (current != null && move == null) {
+            begin(current);
+        }
+        core.pauseConsumers(move != null, loop.nowMillis());
+        if (current != null) {
+            core.touch(loop.nowMillis()); // x-expires must not delete the backlog.
+            measure(current);
+            advance(current);
+        }
+        if (current != null || move != null) {
+            boolean isUrgent = current != null && phase == Phase.CLOSING;
+            timer = leader.mailbox().schedule(this::poll, isUrgent ? CLOSING_POLL_MILLIS : POLL_MILLIS);
+        }
+    }
+
+    private Phase phaseOf(Retirement current) {
+        if (!current.hasDetour()) {
+            return Phase.FINISHING;
+        }
+        return queue.epoch() > current.epoch() ? Phase.CLOSING : Phase.MOVING;
+    }
+
+    private void enter(@Nullable Retirement next) {
+        Retirement last = retirement;
+        boolean isSame = last != null
+                && next != null
+                && last.exchange().equals(next.exchange())
+                && last.ringEpoch() == next.ringEpoch();
+        if (last != null && !isSame) {
+            report(new QueueEvent.RetirementEnded(last.exchange(), move == null ? 0 : move.moved(), left()));
+            progress = null;
+            stop();
+        }
+        if (next != null && !isSame) {
+            report(new QueueEvent.Retiring(next.exchange(), left()));
+            progressMillis = loop.nowMillis();
+        }
+        retirement = next;
+        lastAccepted = null;
+        phase = next == null ? Phase.MOVING : phaseOf(next);
+        phaseMillis = loop.nowMillis();
+        mark = NO_MARK;
+    }
+
+    /**
+     * An earlier change of an ordered ring may still wait for this queue. Only its consumers can keep those keys in order: a move
+     * puts their messages behind the newer ones that wait.
+     */
+    private void begin(Retirement current) {
+        ExchangeRecord exchange = vhost.exchange(current.exchange());
+        List<RingWait> waits = vhost.ringWaits().awaitedOf(queue.id()).stream()
+                .filter(wait -> gate.barrierOf(wait.epoch()) > core.oldestPosition())
+                .toList();
+        boolean mayBeSettled = core.stat().consumers() > 0 || core.ready() == 0;
+        if (exchange == null
+                || !(exchange.router() instanceof ConsistentHashRouter ring)
+                || (!waits.isEmpty() && mayBeSettled)) {
+            return;
+        } else if (waits.isEmpty() || lastAccepted instanceof Command.RecordLostOrder) {
+            move = new BacklogMove(leader, core, forwarder, vhost.retirements(), ring);
+            movedAtPoll = 0;
+            allowance = left();
+        } else if (mayPropose()) {
+            propose(new Command.RecordLostOrder(queue.vhost(), waits, LostOrder.Cause.MOVED));
+        }
+    }
+
+    private long left() {
+        return (long) core.ready() + core.unacknowledged();
+    }
+
+    private void measure(Retirement current) {
+        long moved = move == null ? 0 : move.moved();
+        long stalledMillis = loop.nowMillis() - progressMillis;
+        movedSinceLastPoll = moved - movedAtPoll;
+        movedAtPoll = moved;
+        if (movedSinceLastPoll > 0 || (left() == 0 && !awaitsEarlierChange())) {
+            progressMillis = loop.nowMillis();
+            stalledMillis = 0;
+            hasWarned = false;
+        }
+        String obstacle = stalledMillis < STALL_MILLIS ? null : obstacle();
+        if (obstacle != null) {
+            allowance = left() + moved / 2; // While nothing moves, the queue takes publishes as any other does.
+        }
+        if (obstacle != null && stalledMillis >= WARNING_MILLIS && !hasWarned) {
+            hasWarned = true;
+            report(new QueueEvent.RetirementStalled(current.exchange(), obstacle));
+        }
+        progress = new RetirementProgress(moved, left(), obstacle);
+    }
+
+    private String obstacle() {
+        String ofMove = move == null ? null : move.obstacle();
+        if (ofMove != null) {
+            return ofMove;
+        } else if (move == null || awaitsEarlierChange()) {
+            return "an earlier change of the ordered ring has not finished";
+        } else if (hasParkedMessages()) {
+            return "keys are paused, or wait for a retry";
+        }
+        return "the next message cannot be loaded";
+    }
+
+    /** Another queue may still have older messages of this queue's keys. */
+    private boolean awaitsEarlierChange() {
+        return !vhost.ringWaits().awaitedBy(queue.id()).isEmpty();
+    }
+
+    /** Publishers may add half as many messages as move, so that the backlog shrinks however fast they are. */
+    private boolean throttles(BacklogMove running) {
+        return switch (phase) {
+            case MOVING ->
+                (isProposing && !context.commands().isCutOff())
+                        || (loop.nowMillis() - progressMillis < STALL_MILLIS
+                                && left() > Math.max(0, allowance - running.moved() / 2));
+            case CLOSING -> loop.nowMillis() - phaseMillis < CLOSING_MILLIS;
+            case FINISHING -> false;
+        };
+    }
+
+    /** What is left should move within the time of one poll. */
+    private boolean mayClose() {
+        return mayPropose()
+                && left() <= movedSinceLastPoll
+                && loop.nowMillis() - phaseMillis >= SETTLE_MILLIS
+                && !awaitsEarlierChange()
+                && !context.commands().isCutOff()
+                && !hasParkedMessages();
+    }
+
+    private boolean hasParkedMessages() {
+        StuckFigures stuck = core.keys().figures();
+        return stuck.parkedMessages() > 0 || stuck.heldBuckets() > 0;
+    }
+
+    private void advance(Retirement current) {
+        if (move != null) {
+            move.retry();
+        }
+        long phaseAge = loop.nowMillis() - phaseMillis;
+        if (phase == Phase.CLOSING) {
+            mark = awaitsEarlierChange() ? NO_MARK : gate.barrierOf(current.epoch() + 1);
+        } else if (phase == Phase.FINISHING && mark == NO_MARK && phaseAge >= SETTLE_MILLIS) {
+            mark = core.nextPosition();
+        }
+        if (!mayPropose()) {
+            return;
+        } else if (mark != NO_MARK && core.oldestPosition() >= mark) {
+            // Until the log is safe, a failover could bring back a message or lose the barrier.
+            isProposing = true;
+            safety.add(() -> propose(new Command.AdvanceRetirement(queue.vhost(), current, false)), () -> {});
+        } else if (phase == Phase.CLOSING && phaseAge >= CLOSING_MILLIS) {
+            propose(new Command.AdvanceRetirement(queue.vhost(), current, /* reopens= */ true));
+        }
+    }
+
+    /** A later poll repeats a command that has failed. */
+    private void propose(Command command) {
+        isProposing = true;
+        context.commands().submit(loop, command, "", false, outcome -> {
+            isProposing = false;
+            lastAccepted = outcome.changes().isEmpty() ? null : command;
+            retryMillis = outcome.changes().isEmpty() ? loop.nowMillis() + SETTLE_MILLIS : 0;
+            leader.mailbox().run(this::poll);
+        });
+    }
+
+    private boolean mayPropose() {
+        return !isProposing && loop.nowMillis() >= retryMillis;
+    }
+
+    private void report(QueueEvent event) {
+        context.queues().report(queue, event);
+    }
+}

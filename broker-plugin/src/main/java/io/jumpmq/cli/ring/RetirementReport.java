@@ -1,0 +1,47 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Locale;
+
+/** The retirements of a ring's queues, as text. */
+final class RetirementReport {
+    private RetirementReport() {}
+
+    /** A line for each retirement in a ring's document. */
+    static String running(JsonNode ring) {
+        StringBuilder text = new StringBuilder();
+        ring.path("retirements").forEach(one -> text.append("Retiring " + progress(one) + "\n"));
+        return text.isEmpty() ? "" : "\n" + text;
+    }
+
+    static String progress(JsonNode retirement) {
+        String counts = retirement.hasNonNull("messages")
+                ? String.format(
+                        Locale.ROOT,
+                        ": %,d moved, %,d left",
+                        retirement.path("moved").asLong(),
+                        retirement.path("messages").asLong())
+                : "";
+        String obstacle = retirement.hasNonNull("obstacle")
+                ? "; waiting because " + retirement.path("obstacle").asText()
+                : "";
+        return RingReport.printable(retirement.path("queue").asText() + counts + obstacle);
+    }
+
+    /**
+     * What a preview says about order.
+     *
+     * @param otherShare the share of all keys that move between the remaining queues
+     */
+    static String order(double otherShare, boolean isOrdered) {
+        String own =
+                "\nEach message of a retiring queue moves to its key's new queue, before that key's newer messages.\n";
+        if (otherShare == 0) {
+            return own;
+        }
+        return own + "Another " + RingReport.percent(otherShare) + " of all keys move between the remaining queues. "
+                + (isOrdered
+                        ? "The ring is ordered, so they keep their order too.\n"
+                        : "The ring is not ordered (x-ordered), so their newer messages may overtake their older ones.\n");
+    }
+}

@@ -1,0 +1,126 @@
+package io.jumpmq.management.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.RetirementProgress;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Fields;
+import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.management.node.Node;
+import io.jumpmq.security.Permission.Operation;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Starts, shows and cancels the {@linkplain Retirement retirements} of a ring's queues. */
+final class RetirementResources {
+    private final Node node;
+    private final RingPauses pauses;
+    private final Function<Call, List<ScatterGather.Part>> progress;
+
+    RetirementResources(Node node, ScatterGather gathering, RingPauses pauses) {
+        this.node = node;
+        this.pauses = pauses;
+        this.progress = gathering.each("retirements of a ring", this::ownProgress);
+    }
+
+    void addTo(Routes routes) {
+        String path = "/rings/{vhost}/{exchange}/retirements";
+        routes.get(path, call -> Answer.of(documents(call)))
+                .post(path, RingResources::requireChangeable, this::begin)
+                .delete(path + "/{queue}", RingResources::requireChangeable, this::cancel);
+    }
+
+    /** The permissions of a weight change, and those of taking the queues' messages and publishing them to the ring. */
+    private Answer begin(Call call) {
+        VirtualHost vhost = call.vhost();
+        String exchange = call.at("exchange");
+        Fields fields = call.json();
+        JsonNode names = fields.node().path("queues");
+        if (!names.isArray() || names.isEmpty() || !names.valueStream().allMatch(JsonNode::isTextual)) {
+            throw HttpError.badRequest("missing queues: send {\"queues\": [\"QUEUE\"]}");
+        }
+        List<String> queues =
+                names.valueStream().map(JsonNode::asText).distinct().toList();
+        call.require(vhost, Operation.WRITE, "exchange", exchange);
+        for (String queue : queues) {
+            call.require(vhost, Operation.WRITE, "queue", queue);
+            call.require(vhost, Operation.READ, "queue", queue);
+        }
+        List<Command.Weight> weights = queues.stream()
+                .map(queue -> new Command.Weight(DestinationKind.QUEUE, queue, 0))
+                .toList();
+        pauses.requireConsent(
+                call, new Command.SetWeights(vhost.name(), exchange, weights, RingResources.ifEpoch(fields)));
+        call.carryOut(new Command.RetireQueues(vhost.name(), exchange, queues, RingResources.ifEpoch(fields)));
+        return Answer.of(documents(call));
+    }
+
+    private Answer cancel(Call call) {
+        VirtualHost vhost = call.vhost();
+        call.require(vhost, Operation.WRITE, "queue", call.at("queue"));
+        call.carryOut(new Command.CancelRetirement(vhost.name(), call.at("exchange"), call.at("queue")));
+        return Answer.done();
+    }
+
+    private static List<Retirement> retirements(Call call) {
+        RingResources.router(call);
+        return call.visibleVhost().retirements().of(call.at("exchange"));
+    }
+
+    /** The oldest first. The counts are null while a queue's leader does not report. */
+    List<Map<String, @Nullable Object>> documents(Call call) {
+        List<Retirement> all = retirements(call);
+        Map<String, @Nullable Object> byQueue = new HashMap<>();
+        if (!all.isEmpty()) {
+            progress.apply(call.withoutQuery().withoutBody())
+                    .forEach(part -> byQueue.putAll(Listing.map(part.document())));
+        }
+        return all.stream().map(one -> document(one, byQueue.get(one.queue()))).toList();
+    }
+
+    private static Map<String, @Nullable Object> document(Retirement retirement, @Nullable Object reported) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("queue", retirement.queue());
+        map.put("epoch", retirement.ringEpoch());
+        map.put("detour", retirement.hasDetour());
+        map.putAll(
+                reported == null ? counts(null, null, "the queue's leader has not reported") : Listing.map(reported));
+        return map;
+    }
+
+    private static Map<String, @Nullable Object> counts(
+            @Nullable Long moved, @Nullable Long messages, @Nullable String obstacle) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        map.put("moved", moved);
+        map.put("messages", messages);
+        map.put("obstacle", obstacle);
+        return map;
+    }
+
+    /** By name, the progress of the retiring queues that this node leads. */
+    private Answer ownProgress(Call call) {
+        Map<String, Object> byQueue = new HashMap<>();
+        for (Retirement retirement : retirements(call)) {
+            QueueRecord queue = call.visibleVhost().queue(retirement.queue());
+            QueueLeader leader = queue == null
+                    ? null
+                    : node.broker().queues().localQueue(queue.site().id());
+            RetirementProgress own = leader == null ? null : leader.retirementProgress();
+            if (own != null) {
+                byQueue.put(retirement.queue(), counts(own.moved(), own.left(), own.obstacle()));
+            }
+        }
+        return Answer.of(byQueue);
+    }
+}

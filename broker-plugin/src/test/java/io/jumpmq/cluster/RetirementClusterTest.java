@@ -1,0 +1,100 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.simulation.SimulatedNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The classic queue a has all keys of an ordered ring, and retires. The classic queue b, on another node, gets them. */
+class RetirementClusterTest extends ReplicationScenario {
+    private final List<RingClient> clients = new ArrayList<>();
+    private ClusteredNode stable;
+    private ClusteredNode homeOfB;
+    private RingClient publisher;
+    private int published;
+
+    private void start() throws IOException {
+        cluster.start(3, node -> {});
+        stable = cluster.nodes().get(0);
+        leader = cluster.nodes().get(1);
+        homeOfB = cluster.nodes().get(2);
+        cluster.command(stable, RingCommands.declareRing(stable.broker(), 0));
+        cluster.command(leader, RingCommands.declareQueue(leader.broker(), "a", Map.of()));
+        cluster.command(homeOfB, RingCommands.declareQueue(homeOfB.broker(), "b", Map.of()));
+        cluster.command(stable, RingCommands.setWeights(List.of("a", "b"), queue -> queue.equals("a") ? 10_000 : 1));
+        publisher = connect(stable.broker());
+        publish(20);
+        run(500);
+    }
+
+    private RingClient connect(SimulatedNode node) {
+        clients.add(new RingClient(node, clients.size() + 1));
+        return clients.get(clients.size() - 1);
+    }
+
+    private void publish(int count) {
+        IntStream.range(0, count).forEach(i -> publisher.publish("key", Integer.toString(published++)));
+    }
+
+    private void run(long millis) {
+        cluster.run(millis);
+        clients.forEach(RingClient::listen);
+    }
+
+    private List<Retirement> retirements() {
+        return stable.broker().vhost().retirements().of(RingClient.RING);
+    }
+
+    private void assertEndsInOrder() {
+        cluster.await("the retirement has ended", () -> retirements().isEmpty());
+        RingClient consumer = connect(stable.broker()).consume("b", 0);
+        run(2_000);
+        assertThat(publisher.confirmed).hasSize(published);
+        assertThat(consumer.held().stream().distinct()).containsExactlyElementsOf(publisher.confirmed.values());
+    }
+
+    @Test
+    void whileTheNewQueueIsDownTheOldOneKeepsTakingItsKeys() throws IOException {
+        start();
+        faults.crash(homeOfB);
+        cluster.command(stable, RingCommands.retire("a"));
+        run(5_000);
+        publish(20);
+        run(500);
+        assertThat(publisher.confirmed).hasSize(published);
+        faults.start(homeOfB);
+        assertEndsInOrder();
+    }
+
+    @Test
+    void aDetourThatCannotEndReopens() throws IOException {
+        start();
+        cluster.command(stable, RingCommands.retire("a"));
+        long epoch = retirements().get(0).epoch();
+        cluster.await(
+                "the backlog has moved",
+                () -> homeOfB.broker().vhost().queue("b").port().figures().ready() == 20);
+        faults.freezeDisk(homeOfB);
+        // Queue a learns of its new epoch late, so it takes these messages after it has decided to close.
+        run(500);
+        faults.stall(leader, leader.broker().broker().commands().loop(), 1_500);
+        run(1_000);
+        publish(5);
+        cluster.await(
+                "the detour closes", () -> leader.broker().vhost().queue("a").epoch() > epoch);
+        run(100);
+        publish(5);
+        run(500);
+        assertThat(publisher.unanswered()).isEqualTo(5);
+        run(2_000);
+        assertThat(publisher.unanswered()).isZero();
+        faults.healDisk(homeOfB);
+        assertEndsInOrder();
+    }
+}

@@ -1,0 +1,315 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.RingClient.RING;
+import static io.jumpmq.simulation.SimulatedNode.VHOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.queue.port.KeyOperations;
+import io.jumpmq.broker.queue.stats.RetirementProgress;
+import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Queues retire from a ring on one node. Unless a test says otherwise, the ring is not ordered and has queues a and b. */
+class RetirementTest extends SimulatedRing {
+    private static final int KEYS = 16;
+
+    private int published;
+
+    private void start(Map<String, Object> ofRing, Map<String, Object> ofA, Map<String, Object> ofOthers)
+            throws IOException {
+        boot();
+        command(new Command.DeclareExchange(
+                VHOST,
+                RING,
+                "x-consistent-hash",
+                true,
+                false,
+                false,
+                FieldTable.of(ofRing),
+                node.broker().operator()));
+        QUEUES.forEach(queue -> command(RingCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
+        bind("a");
+        bind("b");
+        run(200);
+    }
+
+    private void start() throws IOException {
+        start(Map.of(), Map.of(), Map.of());
+    }
+
+    /** A body is the key, a space and a rising number. */
+    private void publish(int count) {
+        for (int i = 0; i < count; i++) {
+            String key = "k" + published % KEYS;
+            publisher.publish(key, key + " " + published++);
+        }
+        run(10);
+    }
+
+    private List<Retirement> retirements() {
+        return node.vhost().retirements().of(RING);
+    }
+
+    private RetirementProgress progress() {
+        return node.broker().queues().localQueue(node.vhost().queue("a").id()).retirementProgress();
+    }
+
+    private int ready(String queue) {
+        return node.vhost().queue(queue).port().figures().ready();
+    }
+
+    private void publishUntilRetired() {
+        for (int turn = 0; !retirements().isEmpty(); turn++) {
+            assertThat(turn).as("turns until the end; %s", progress()).isLessThan(1_000);
+            publish(3);
+        }
+        publish(KEYS);
+        run(200);
+    }
+
+    /** Consumes the queues one after the other. Each key's messages must all arrive, in order. */
+    private void assertAllInOrder(String... queues) {
+        List<String> bodies = new ArrayList<>();
+        for (String queue : queues) {
+            RingClient consumer = connect().consume(queue, 0);
+            for (run(100); !consumer.held().isEmpty(); run(10)) {
+                consumer.held().forEach(body -> bodies.add(consumer.ack()));
+            }
+        }
+        assertThat(bodies.stream().distinct()).hasSize(published);
+        bodies.stream()
+                .distinct()
+                .collect(Collectors.groupingBy(
+                        body -> body.split(" ", 2)[0],
+                        Collectors.mapping(body -> Integer.valueOf(body.split(" ", 2)[1]), Collectors.toList())))
+                .forEach((key, numbers) -> assertThat(numbers).as(key).isSorted());
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void theBacklogMovesBeforeNewerMessagesWhilePublishersRun(Map<String, Object> kind) throws IOException {
+        start(Map.of(), kind, Map.of());
+        publish(400);
+        node.pageOut();
+        command(RingCommands.retire("a"));
+        publishUntilRetired();
+        assertThat(ready("a")).isZero();
+        assertThat(publisher.confirmed).hasSize(published);
+        assertThat(ready("b")).isEqualTo(published);
+        assertAllInOrder("b");
+        assertThat(events(QueueEvent.RetirementEnded.class)).singleElement().matches(ended -> ended.left() == 0);
+    }
+
+    @Test
+    void deliveriesAreAwaitedAndConsumersGetNoMore() throws IOException {
+        start();
+        publish(100);
+        RingClient consumer = consume("a");
+        int backlog = ready("a");
+        command(RingCommands.retire("a"));
+        RingClient getter = connect();
+        getter.get("a");
+        run(11_000);
+        assertThat(progress().obstacle()).contains("not acknowledged");
+        assertThat(events(QueueEvent.RetirementStalled.class)).hasSize(1);
+        assertThat(ready("a")).isEqualTo(backlog);
+        String requeued = consumer.held().get(0);
+        consumer.requeue();
+        publishUntilRetired();
+        assertThat(consumer.held()).isEmpty();
+        assertThat(getter.held()).isEmpty();
+        assertAllInOrder("b");
+        assertThat(clients.get(clients.size() - 1).redelivered).containsExactly(requeued);
+    }
+
+    @Test
+    void aRetirementContinuesAfterACrash() throws IOException {
+        start();
+        publish(100);
+        consume("a");
+        command(RingCommands.retire("a"));
+        publish(100);
+        run(500);
+        crash();
+        assertThat(retirements()).hasSize(1);
+        publishUntilRetired();
+        assertAllInOrder("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keysPassThroughQueuesThatRetireLater(boolean isOrdered) throws IOException {
+        start(Map.of("x-ordered", isOrdered), Map.of(), Map.of());
+        bind("c");
+        run(200);
+        publish(200);
+        RingClient ofC = consume("c");
+        command(RingCommands.retire("c"));
+        publish(50);
+        command(RingCommands.retire("b", "c"));
+        publish(50);
+        ofC.close();
+        publishUntilRetired();
+        assertAllInOrder("a");
+    }
+
+    @Test
+    void aFullQueueDelaysTheMoveAndKeepsItsOrder() throws IOException {
+        start(Map.of(), Map.of(), Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
+        publish(100);
+        command(RingCommands.retire("a"));
+        run(3_000);
+        assertThat(progress().obstacle()).isEqualTo("queue 'b' is full");
+        RingClient consumer = connect().consume("b", 0);
+        run(4_000);
+        assertThat(retirements()).isEmpty();
+        consumer.close();
+        assertAllInOrder("b");
+    }
+
+    @Test
+    void aMessageKeepsItsRemainingTtl() throws IOException {
+        start(Map.of(), Map.of("x-message-ttl", 10_000), Map.of());
+        publisher.publish("", "a", "of the queue", 0);
+        run(4_000);
+        command(RingCommands.retire("a"));
+        run(5_500);
+        assertThat(ready("b")).isOne();
+        run(1_000);
+        assertThat(ready("b")).isZero();
+    }
+
+    @Test
+    void aDeduplicationWindowKeepsAMessageThatReturns() throws IOException {
+        Map<String, Object> deduplicating = Map.of("x-deduplication-window", 3_600_000);
+        start(Map.of(), deduplicating, deduplicating);
+        for (int i = 0; i < KEYS; i++) {
+            publisher.publishWithId("k" + i, "id " + i);
+        }
+        command(RingCommands.retire("a"));
+        run(3_000);
+        bind("a");
+        command(RingCommands.retire("b"));
+        run(3_000);
+        assertThat(ready("a")).isEqualTo(KEYS);
+    }
+
+    @Test
+    void aPausedKeyIsAwaitedAndDoesNotHoldPublishersUp() throws IOException {
+        start(Map.of(), Map.of("x-elastic", true), Map.of());
+        for (int i = 0; i < KEYS; i++) {
+            act("a", KeyOperations.Action.PAUSE, "k" + i);
+        }
+        publish(50);
+        command(RingCommands.retire("a"));
+        run(3_000);
+        publish(50);
+        run(100);
+        assertThat(publisher.unanswered()).isZero();
+        assertThat(progress().obstacle()).contains("paused");
+        for (int i = 0; i < KEYS; i++) {
+            act("a", KeyOperations.Action.RESUME, "k" + i);
+        }
+        publishUntilRetired();
+        assertAllInOrder("b");
+    }
+
+    @Test
+    void itEndsWhileClientsPublishStraightToTheQueue() throws IOException {
+        start();
+        command(RingCommands.retire("a"));
+        for (int turn = 0; turn < 300; turn++) {
+            publisher.publish("", "a", "direct", 0);
+            run(10);
+        }
+        run(100);
+        assertThat(retirements()).isEmpty();
+        assertThat(ready("a")).isPositive().isEqualTo(300 - ready("b"));
+    }
+
+    @Test
+    void bindingTheQueueAgainEndsItsRetirement() throws IOException {
+        start();
+        publish(100);
+        RingClient consumer = consume("a");
+        command(RingCommands.retire("a"));
+        run(200);
+        consumer.ack();
+        consumer.close();
+        bind("a");
+        run(300);
+        assertThat(retirements()).isEmpty();
+        assertThat(node.vhost().ringWaits().lostOrders(RING))
+                .extracting(LostOrder::cause)
+                .containsExactly(LostOrder.Cause.INTERRUPTED);
+        publish(100);
+        assertThat(consume("a").held()).hasSize(1);
+    }
+
+    @Test
+    void consumersFinishAnEarlierChangeOfAnOrderedRingFirst() throws IOException {
+        start(Map.of("x-ordered", true), Map.of(), Map.of());
+        publish(20);
+        RingClient consumer = consume("a");
+        int older = ready("a") + 1;
+        bind("c");
+        command(RingCommands.retire("a"));
+        run(2_000);
+        for (int i = 0; i < older; i++) {
+            consumer.ack();
+            run(20);
+        }
+        run(3_000);
+        assertThat(retirements()).isEmpty();
+        assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
+    }
+
+    @Test
+    void withoutConsumersAnEarlierChangeIsGivenUp() throws IOException {
+        start(Map.of("x-ordered", true, "x-ordered-timeout", 0), Map.of(), Map.of());
+        publish(20);
+        bind("c");
+        command(RingCommands.retire("a"));
+        run(3_000);
+        assertThat(ready("a")).isZero();
+        assertThat(node.vhost().ringWaits().lostOrders(RING))
+                .extracting(LostOrder::cause)
+                .containsExactly(LostOrder.Cause.MOVED);
+    }
+
+    @Test
+    void theLastQueueAndAQueueWithOtherBindingsCannotRetire() throws IOException {
+        start();
+        assertRefused(RingCommands.retire("a", "b"), "no queue would be left");
+        command(new Command.Bind(
+                VHOST,
+                "amq.fanout",
+                DestinationKind.QUEUE,
+                "a",
+                "",
+                FieldTable.EMPTY,
+                node.broker().operator()));
+        assertRefused(RingCommands.retire("a"), "also bound to exchange 'amq.fanout'");
+    }
+
+    private void assertRefused(Command command, String reason) {
+        CompletableFuture<?> done = node.broker().commands().administer(List.of(command));
+        run(10);
+        assertThat(done.handle((changes, failure) -> String.valueOf(failure)).join())
+                .contains(reason);
+    }
+}

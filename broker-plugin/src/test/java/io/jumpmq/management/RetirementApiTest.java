@@ -1,0 +1,93 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.GetResponse;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.testing.Timeouts;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The queue {@code old} has one message, and retires from the ring {@code x}. */
+class RetirementApiTest {
+    private static final String PATH = "rings/%2F/x/retirements";
+    private static final String OLD = "{\"queues\": [\"old\"]}";
+    private static final AMQP.BasicProperties PROPERTIES = new AMQP.BasicProperties.Builder()
+            .expiration("600000")
+            .messageId("id")
+            .userId("guest")
+            .build();
+
+    private final JumpMq broker =
+            JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+    private final Api api = Api.of(broker);
+    private Connection connection;
+    private Channel channel;
+
+    @BeforeEach
+    void declare() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        connection = factory.newConnection();
+        channel = connection.createChannel();
+        channel.confirmSelect();
+        channel.exchangeDeclare("x", "x-consistent-hash");
+        channel.queueDeclare("old", true, false, false, null);
+        channel.queueDeclare("new", true, false, false, Map.of("x-deduplication-window", 60_000));
+        channel.queueBind("old", "x", "1");
+        channel.basicPublish("x", "key", PROPERTIES, new byte[] {7});
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+        channel.queueBind("new", "x", "1");
+    }
+
+    @AfterEach
+    void stop() {
+        connection.abort();
+        broker.close();
+    }
+
+    @Test
+    void aMessageArrivesAsItWasPublished() throws Exception {
+        assertThat(api.post(PATH, OLD).expect(200).json().at("/0/queue").asText())
+                .isEqualTo("old");
+        await().until(() -> api.get(PATH).json().at("/0/moved").asInt() == 1);
+
+        GetResponse moved = channel.basicGet("new", true);
+        assertThat(moved.getProps()).isEqualTo(PROPERTIES);
+        assertThat(moved.getBody()).containsExactly(7);
+        assertThat(moved.getEnvelope())
+                .extracting("exchange", "routingKey", "redeliver")
+                .containsExactly("x", "key", false);
+    }
+
+    @Test
+    void badRequestsChangeNothing() {
+        api.post(PATH, "{\"queues\": \"old\"}").expect(400);
+        api.post(PATH, "{\"queues\": [\"old\", \"missing\"]}").expect(404);
+        api.post(PATH, "{\"queues\": [\"old\"], \"if_epoch\": 1}").expect(412);
+        api.post("rings/%2F/missing/retirements", OLD).expect(404);
+        api.delete(PATH + "/old").expect(404);
+        assertThat(api.get("rings/%2F/x").json().path("destinations")).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"^x$,.*,queue 'old'", "old,.*,exchange 'x'", ".*,^x$,queue 'old'", ".*,old,exchange 'x'"})
+    void itNeedsReadAndWritePermissionOnBoth(String read, String write, String refused) {
+        api.put("users/u", "{\"password\": \"p\", \"tags\": \"management\"}");
+        api.put(
+                "permissions/%2F/u",
+                "{\"configure\": \"\", \"read\": \"%s\", \"write\": \"%s\"}".formatted(read, write));
+
+        assertThat(api.as("u", "p").post(PATH, OLD).text()).contains(refused, "refused");
+        assertThat(api.get(PATH).json()).isEmpty();
+    }
+}
