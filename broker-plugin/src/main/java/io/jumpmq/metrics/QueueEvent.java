@@ -2,26 +2,30 @@ package io.jumpmq.metrics;
 
 import io.jumpmq.ring.Assignment;
 
-/** What a queue reports for the log. */
+/** An event that a queue reports for the log. */
 public sealed interface QueueEvent {
     /**
-     * The queues that gained keys of an ordered ring no longer wait for the queue that lost them, which reports it.
+     * The queues that gained keys of an ordered ring have stopped waiting for the queue that lost them. The losing
+     * queue reports this.
      *
-     * @param isUnreachable whether the losing queue did not answer, rather than settle nothing
+     * @param isUnreachable true if the losing queue did not answer, false if it settled no message
      */
     record WaitTimedOut(String exchange, String queue, long timeoutMillis, boolean isUnreachable)
             implements QueueEvent {}
 
-    /** As {@link WaitTimedOut}, for the second queue of a chain of waits that fails. All waits behind it have ended too. */
+    /**
+     * As {@link WaitTimedOut}, when a second queue in a chain of waits times out. All later waits of the chain have
+     * ended too.
+     */
     record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
     /** The queue was deleted with unacknowledged deliveries, which the newer messages of an ordered ring may overtake. */
     record DeliveriesOvertaken(String exchange) implements QueueEvent {}
 
-    /** A change of a ring may have given so many of the queue's paused keys to other queues, where they are not paused. */
+    /** A ring change may have moved this many of the queue's paused keys to other queues, where they are not paused. */
     record PausesLeft(String exchange, long ringEpoch, long keys) implements QueueEvent {}
 
-    /** The queue was deleted with so many paused keys. A ring in front of it now routes them to other queues. */
+    /** The queue was deleted with this many paused keys. A ring in front of it now routes them to other queues. */
     record PausesDeleted(long keys) implements QueueEvent {}
 
     /** An ordered ring's wait holds more messages than the queue's length limit, so the queue withholds credit. */
@@ -40,7 +44,7 @@ public sealed interface QueueEvent {
 
     /** The consumers of a member limit an elastic queue's throughput. Each kind is reported at most once an hour. */
     record ConsumerWarning(Kind kind, String member) implements QueueEvent {
-        /** What they do. */
+        /** The consumer behaviour that limits the throughput. */
         public enum Kind {
             BATCH_ACKNOWLEDGEMENT,
             SHARED_MEMBER_ID

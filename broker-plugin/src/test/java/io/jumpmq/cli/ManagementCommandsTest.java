@@ -117,7 +117,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void weightsAreSetAfterTheMovementWasTold() throws Exception {
+    void weightsAreSetAfterTheMovementIsShown() throws Exception {
         topology();
         Result refused = run("ring", "set", "orders", "q3=4");
         assertThat(refused.code()).isEqualTo(2);
@@ -245,7 +245,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void whatIsNotThereIsNamed() throws Exception {
+    void errorsNameTheMissingObject() throws Exception {
         topology();
         String[][] commands = {
             {"locate", "nobody", "key"},
@@ -284,7 +284,7 @@ class ManagementCommandsTest {
     // uniformity
 
     @Test
-    void theExperimentRunsAgainstABroker() {
+    void theUniformityTestRunsAgainstABroker() {
         String[] experiment = {
             "uniformity", "--exchange", "even", "--queues", "u1=1,u2=1,u3=2,u4=2", "--uri", broker.uri()
         };
@@ -297,7 +297,7 @@ class ManagementCommandsTest {
         CommandLineRun again = CommandLineRun.of(with(experiment, "--load", "30000"));
         assertThat(again.code()).isEqualTo(2);
         assertThat(again.err()).contains("is not empty");
-        // The queues were bound with other weights than these: that has to show.
+        // The queues were bound with other weights than these, so the test must fail.
         CommandLineRun skewed = CommandLineRun.of(
                 "uniformity",
                 "--exchange",
@@ -319,10 +319,10 @@ class ManagementCommandsTest {
         return all.toArray(String[]::new);
     }
 
-    // Where and who.
+    // Addresses and credentials.
 
     @Test
-    void whoIsRefusedIsToldWhatToDo() throws IOException {
+    void connectionAndLoginErrorsSayWhatToDo() throws IOException {
         Path wrong = Files.writeString(folder.resolve("password"), "wrong\n");
         Result refused = run("ring", "show", "orders", "--password-file", wrong.toString());
         assertThat(refused.code()).isEqualTo(3);
@@ -336,7 +336,7 @@ class ManagementCommandsTest {
                 .isEqualTo(2);
     }
 
-    /** The same, elsewhere. */
+    /** Runs a command against another URI. */
     private static final class CommandLineRunAt {
         static Result of(String uri, String... arguments) {
             List<String> all = new ArrayList<>(Arrays.asList(arguments));
@@ -346,7 +346,7 @@ class ManagementCommandsTest {
         }
     }
 
-    // ctl: what is expected was printed by rabbitmqctl 3.10.8.
+    // ctl. The expected output was printed by rabbitmqctl 3.10.8.
 
     @Test
     void listsLookAsRabbitmqctlPrintsThem() throws Exception {
@@ -384,7 +384,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void usersAndTheirRightsComeAndGo() {
+    void usersAndPermissionsAreCreatedAndDeleted() {
         assertThat(ok("ctl", "add_user", "u1", "p1").out()).startsWith("Adding user \"u1\" ...\n");
         assertThat(run("ctl", "add_user", "u1", "p1").code()).isEqualTo(70);
         assertThat(run("p2\n", false, "ctl", "change_password", "u1").code()).isZero();
@@ -404,7 +404,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void virtualHostsPoliciesAndLimitsComeAndGo() {
+    void virtualHostsPoliciesAndLimitsAreCreatedAndDeleted() {
         ok("ctl", "add_vhost", "v9");
         ok("ctl", "set_vhost_limits", "-p", "v9", "{\"max-queues\":10}");
         assertThat(ok("ctl", "list_vhost_limits", "-p", "v9", "-q").out()).isEqualTo("{\"max-queues\":10}\n");
@@ -522,7 +522,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void aNewClustersSecretIsMadeOnce() throws Exception {
+    void aNewClustersSecretIsGeneratedOnce() throws Exception {
         Path secret = folder.resolve("cluster.secret");
         assertThat(CommandLineRun.of("cluster", "init", secret.toString()).out())
                 .contains("--cluster-secret-file " + secret);
@@ -534,7 +534,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void aNodeOnItsOwnIsAClusterOfOne() throws Exception {
+    void aStandaloneNodeIsShownAsAClusterOfOne() throws Exception {
         JsonNode status = new ObjectMapper()
                 .readTree(ok("cluster", "status", "--format", "json").out());
         assertThat(status.path("quorum").asBoolean()).isTrue();
@@ -590,7 +590,7 @@ class ManagementCommandsTest {
             assertThat(goodbye.get(Timeouts.SECONDS, TimeUnit.SECONDS))
                     .contains("320", "CONNECTION_FORCED - Überholung");
         } catch (ShutdownSignalException e) {
-            // It is closed: that was the point.
+            // Expected, because the broker has closed the connection.
         }
         try (Connection connection = connect();
                 Connection other = connect()) {
@@ -608,7 +608,7 @@ class ManagementCommandsTest {
                             .out())
                     .contains("Closed 1 connections");
         } catch (ShutdownSignalException e) {
-            // As above.
+            // Expected, because the broker has closed the connection.
         }
         assertThat(run("ctl", "close_connection", "nobody", "why").code()).isEqualTo(65);
     }
@@ -617,10 +617,10 @@ class ManagementCommandsTest {
         return ((AMQConnection) connection).getLocalPort();
     }
 
-    // ctl: the cluster as a whole, and what binds users.
+    // ctl: cluster-wide state, and restrictions on users.
 
     @Test
-    void globalParametersComeAndGo() {
+    void globalParametersAreSetAndCleared() {
         ok("ctl", "set_global_parameter", "limits", "{\"a\":[1,\"x\"]}");
         assertThat(ok("ctl", "-q", "list_global_parameters").out())
                 .isEqualTo("name\tvalue\nlimits\t{\"a\":[1,\"x\"]}\n");
@@ -642,7 +642,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void featureFlagsAreListedAndOn() {
+    void featureFlagsAreListedAsEnabled() {
         assertThat(ok("ctl", "-q", "list_feature_flags").out())
                 .startsWith("name\tstate\n")
                 .contains("quorum_queue\tenabled\n", "stream_queue\tenabled\n");
@@ -687,7 +687,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void namesCannotTalkToTheTerminal() throws Exception {
+    void controlCharactersInNamesAreEscaped() throws Exception {
         try (Connection connection = connect()) {
             connection.createChannel().queueDeclare("evil\u001b[31m\tq", false, false, false, Map.of());
             assertThat(ok("ctl", "-s", "list_queues").out()).isEqualTo("evil\uFFFD[31m\\tq\t0\n");

@@ -39,7 +39,7 @@ public final class LiveRing {
         return RingFile.parse(document());
     }
 
-    /** The ring file of it. */
+    /** The ring in the ring file format. */
     JsonNode document() {
         return get(path("export"));
     }
@@ -48,7 +48,7 @@ public final class LiveRing {
         return get(path("uniformity"));
     }
 
-    /** The state of its destinations. */
+    /** The state of the ring's destinations. */
     RingHealth health() {
         return new RingHealth(uniformity(), Map.of());
     }
@@ -91,22 +91,22 @@ public final class LiveRing {
         return client.post(path("drained"), marks);
     }
 
-    /** All that the broker tells of it. */
+    /** The broker's full document for the ring. */
     JsonNode whole() {
         return get(ManagementClient.path("rings", vhost, exchange));
     }
 
-    /** What it is on each node of the cluster, and whether that is the same; a node on its own is one. */
+    /** The ring on each node, and whether the nodes agree. A standalone node reports only itself. */
     JsonNode nodes() {
         return get(path("nodes"));
     }
 
-    /** The cluster's routers, with how far each has followed the catalog. */
+    /** The cluster's routers, with the catalog index that each has applied. */
     JsonNode routers() {
         return client.get(ManagementClient.path("routers"));
     }
 
-    /** The weights that its bindings have, by the names of {@link RingFile}. */
+    /** The weights of the ring's bindings, by {@link RingFile} name. */
     Map<String, Integer> bindings() {
         Map<String, Integer> weights = new LinkedHashMap<>();
         for (JsonNode binding : client.get(ManagementClient.path("exchanges", vhost, exchange, "bindings", "source"))) {
@@ -120,9 +120,9 @@ public final class LiveRing {
     }
 
     /**
-     * Sets weights, all at once, if the ring still has this epoch.
+     * Sets the weights atomically, if the ring still has this epoch.
      *
-     * @return among other things what the ring is on each node then
+     * @return the broker's answer, which includes the resulting ring on each node
      */
     JsonNode set(Map<String, Integer> weights, long ifEpoch, boolean ignoresPauses) {
         List<Map<String, Object>> wanted = new ArrayList<>();
@@ -137,13 +137,13 @@ public final class LiveRing {
                 path("weights") + "?await=all" + pauses(ignoresPauses), Map.of("weights", wanted, "if_epoch", ifEpoch));
     }
 
-    /** Makes it, bucket for bucket, what a ring file says, if it still has this epoch. */
+    /** Replaces the ring, bucket by bucket, with a ring file's, if it still has this epoch. */
     void restore(JsonNode file, long ifEpoch, boolean ignoresPauses) {
         client.put(
                 ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch + pauses(ignoresPauses), file);
     }
 
-    /** Without this, the broker refuses a change that moves a paused key. */
+    /** The query parameter without which the broker refuses a change that moves a paused key. */
     private static String pauses(boolean areIgnored) {
         return areIgnored ? "&ignore_pauses=true" : "";
     }
@@ -164,7 +164,7 @@ public final class LiveRing {
 
     /** Ends the waits of an ordered ring. */
     JsonNode release() {
-        document(); // Explains a missing exchange, or a broker without rings.
+        document(); // Throws a clearer error for a missing exchange, or a broker without rings.
         return client.post(path("release"), Map.of());
     }
 
@@ -192,7 +192,7 @@ public final class LiveRing {
         return get("exchange", exchange, path);
     }
 
-    /** Reads what is told of something, which is named if it is not there. */
+    /** Fetches an object's document. If the object does not exist, the error names it. */
     private JsonNode get(String kind, String name, String path) {
         try {
             return client.get(path);

@@ -10,7 +10,10 @@ final class OrderReport {
 
     private OrderReport() {}
 
-    /** From a ring's document; empty if it is not ordered, no queue waits, and it has never given up order. */
+    /**
+     * Describes the waits in a ring's document; empty if the ring is not ordered, or if no queue waits and order was
+     * never given up.
+     */
     static String waits(JsonNode ring) {
         StringBuilder text = new StringBuilder();
         JsonNode lost = ring.path("lost_order");
@@ -76,7 +79,7 @@ final class OrderReport {
         return wait.hasNonNull("messages") ? "" : "; it is unreachable";
     }
 
-    /** From the {@code wait} of a preview; empty if there is none. */
+    /** Describes the {@code wait} of a preview; empty if there is none. */
     static String estimate(JsonNode wait) {
         if (!wait.isObject()) {
             return "";
@@ -109,7 +112,7 @@ final class OrderReport {
                 : String.format(Locale.ROOT, "A wait times out after %,d ms without progress.%n", millis);
     }
 
-    /** The first of some queues. */
+    /** Lists the first few of these queues. */
     static String names(JsonNode queues) {
         String first =
                 queues.valueStream().limit(MAX_NAMES).map(JsonNode::asText).collect(Collectors.joining(", "));

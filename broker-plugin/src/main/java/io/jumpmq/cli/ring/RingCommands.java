@@ -4,7 +4,7 @@ import io.jumpmq.cli.common.Console;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code jumpmq ring …}: everything about rings. */
+/** {@code jumpmq ring …}: the parent of all ring commands. */
 @Command(
         name = "ring",
         description = "Inspects and changes the rings of consistent-hash exchanges.",

@@ -91,7 +91,7 @@ final class RingDrainCommand implements Callable<Integer> {
         } else if (!remove(ring, before)) {
             return ExitCodes.NO;
         }
-        console.flush(); // It may take long, and be broken off.
+        console.flush(); // The wait may be long, and the user may interrupt it.
         startNanos = System.nanoTime();
         boolean isComplete = !move || awaitMoves(ring);
         for (String name : isComplete ? queues : List.<String>of()) {
@@ -206,7 +206,9 @@ final class RingDrainCommand implements Callable<Integer> {
         return true;
     }
 
-    /** Deletes it if that is wanted; somebody may have published to it by another way in between. */
+    /**
+     * Deletes the queue if the user asked for that. Returns false if a message has arrived by another route meanwhile.
+     */
     private boolean gone(LiveRing ring, String name) {
         if (!delete) {
             return true;

@@ -85,7 +85,7 @@ final class RingHealth {
         return name != null && state(name).equals("down");
     }
 
-    /** What marks the row of a destination; empty while it is running. */
+    /** The marker for a destination's table row; empty while the destination is running. */
     String mark(String name) {
         return state(name).equals("running") ? "" : "  " + state(name).toUpperCase(Locale.ROOT);
     }
@@ -143,7 +143,7 @@ final class RingHealth {
                 .toList();
     }
 
-    /** The first names, and the nodes of all. */
+    /** Lists the first few names, and the nodes of all these destinations. */
     String listed(List<String> names) {
         Set<String> nodes = new TreeSet<>();
         names.stream()
@@ -212,7 +212,7 @@ final class RingHealth {
         });
     }
 
-    /** Adds the load, the share of keys that is down, and the destinations that are. */
+    /** Adds the load, the destinations that are down, and their share of the keys. */
     void addSummaryTo(ObjectNode checked) {
         copy(ring, List.of("load", "ignored_settings", "down_share"), checked);
         inState("down").stream().map(RingFile::shown).forEach(checked.putArray("down")::add);
