@@ -25,19 +25,21 @@ import org.slf4j.LoggerFactory;
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
 
-    /** A lull is told over so many looks. */
+    /** A period, over which lulls are measured, lasts this many checks. */
     static final int LOOKS_PER_PERIOD = 20;
 
-    /** Little happens when there were so many times fewer collections in a period than at most, or hardly any. */
+    /** A period is a lull if its collections are at most the peak count divided by this, or if it has at most one. */
     private static final long LULL = 8;
 
-    /** For so many periods of a lull a standstill is hoped for, in which nobody would have to wait. */
+    /**
+     * For this many periods of a lull, the release waits for a standstill, in which its pause would delay no client.
+     */
     private static final int LONG_LULL = 4;
 
-    /** By how much the heap has to have grown to be worth it. */
+    /** How much the heap must have grown to make a release worthwhile. */
     private static final long GROWN_BYTES = 16 << 20;
 
-    /** When queues hold so much less than they did, a backlog is gone. */
+    /** A backlog counts as gone once messages use this much less memory than at their peak. */
     private static final long DRAINED_BYTES = 24 << 20;
 
     /** Less growth of the old generation is not worth a concurrent collection. */
@@ -52,7 +54,7 @@ final class MemoryRelease {
     /** G1 reports its usage in whole regions, so only this many still looks in a row show that a node is idle. */
     static final int IDLE_LOOKS = 6;
 
-    /** With less allocated between two looks, hardly any client is at work. */
+    /** The node is at a standstill if it allocates less than this between two checks. */
     private static final long STILL_BYTES = 512 << 10;
 
     /** A collection that stops the node takes about a millisecond for each MiB in use. */
@@ -113,7 +115,7 @@ final class MemoryRelease {
         this.isConcurrent = isConcurrent;
     }
 
-    /** Looks now and then, as long as the process lives. */
+    /** Starts a thread that checks the heap periodically until the process exits. */
     static void start(LongSupplier heldBytes) {
         Thread thread = new Thread(() -> new MemoryRelease(collectsConcurrently()).run(heldBytes), "jumpmq-memory");
         thread.setDaemon(true);
@@ -201,7 +203,7 @@ final class MemoryRelease {
     }
 
     private static void keepFree(String minPercent, String maxPercent) {
-        options().setVMOption(MIN_FREE, "0"); // Java lets it be above the other at no time.
+        options().setVMOption(MIN_FREE, "0"); // The JVM never lets the minimum exceed the maximum.
         options().setVMOption(MAX_FREE, maxPercent);
         options().setVMOption(MIN_FREE, minPercent);
     }
@@ -255,7 +257,7 @@ final class MemoryRelease {
         long recent = collections - periodBegan;
         most = Math.max(most, recent);
         if (recent > Math.max(1, most / LULL)) {
-            lulls = -1; // This period is none.
+            lulls = -1; // The current period is not a lull.
         }
         if (++looks == LOOKS_PER_PERIOD) {
             looks = 0;
@@ -264,7 +266,7 @@ final class MemoryRelease {
         }
     }
 
-    /** The heap has shrunk. */
+    /** Resets the measurements after the heap has shrunk. */
     void settled(Heap heap) {
         collected(heap);
         settledBytes = heap.bytes;

@@ -13,23 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a user wants changed, and what came of it: one line in the log {@code jumpmq.audit} for each request of whoever has logged
- * in that is no question, refused ones too. Of bodies it tells only what is known to be no secret.
+ * The audit log {@code jumpmq.audit}: one line for each request of a logged-in user that could change something, with
+ * its outcome. Refused requests are logged too. From a request's body, it logs only the values that are known not to be
+ * secret.
  */
 final class Audit {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.audit");
     private static final AttachmentKey<Audit> KEY = AttachmentKey.create(Audit.class);
     private static final HttpString REASON = new HttpString("X-Reason");
 
-    /** Methods that only ask. */
+    /** The HTTP methods that change nothing. */
     private static final Set<HttpString> QUESTIONS = Set.of(Methods.GET, Methods.HEAD, Methods.OPTIONS);
 
-    /** Larger bodies are told by their size alone. */
+    /** For a larger body, only the size is logged. */
     private static final int MAX_READ = 16 << 10;
 
     private static final int MAX_TOLD = 200;
 
-    /** Fields whose values are told; of all others it is told that they are there. */
+    /** The fields whose values are logged. All other fields are logged by name only. */
     private static final Set<String> TOLD = Set.of(
             "ackmode",
             "action",
@@ -72,19 +73,19 @@ final class Audit {
         this.user = user;
     }
 
-    /** A user's request has come; if it is no question, its answer will be told. */
+    /** Starts the audit entry for a user's request, unless its method changes nothing. */
     static void begin(HttpServerExchange exchange, String user) {
         if (!QUESTIONS.contains(exchange.getRequestMethod())) {
             exchange.putAttachment(KEY, new Audit(exchange, user));
         }
     }
 
-    /** It has turned out to be a question. */
+    /** Drops the entry of a request whose route turns out to be read-only. */
     static void forget(HttpServerExchange exchange) {
         exchange.removeAttachment(KEY);
     }
 
-    /** Its body has come. */
+    /** Adds the request's body to its entry. */
     static void received(HttpServerExchange exchange, byte[] body) {
         Audit audit = exchange.getAttachment(KEY);
         if (audit != null && body.length > 0) {
@@ -93,9 +94,9 @@ final class Audit {
     }
 
     /**
-     * This is its answer, which is told once.
+     * Logs the request with its response status, at most once.
      *
-     * @param reason why not; empty: it is done
+     * @param reason why the request was refused; empty if it succeeded
      */
     static void answered(HttpServerExchange exchange, int status, String reason) {
         Audit audit = exchange.removeAttachment(KEY);
@@ -115,7 +116,7 @@ final class Audit {
                 body,
                 why == null ? "" : " because '" + cut(why) + "'",
                 status,
-                // A refusal may quote what it refuses.
+                // The reason may quote the body, so it is left out if the body had values that are not logged.
                 reason.isEmpty() || !isAllTold ? "" : " " + reason);
     }
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The launcher's defaults give way to the user's options, wherever Java takes these from. A script stands in for Java, and prints its arguments. */
+/**
+ * The user's JVM options override the launcher's defaults, wherever Java reads them from. A script stands in for Java,
+ * and prints its arguments.
+ */
 class LauncherOptionsTest {
     private static final String SERIAL = "-XX:+UseSerialGC";
 

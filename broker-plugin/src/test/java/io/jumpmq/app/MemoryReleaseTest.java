@@ -14,7 +14,10 @@ class MemoryReleaseTest {
     private static final long SMALL = 30 * MIB;
     private static final long GROWN = 100 * MIB;
 
-    /** After which of these numbers of collections, one a period, a heap of this size is shrunk to a small one. */
+    /**
+     * Simulates periods with these numbers of collections, and returns the periods in which a heap of this size is
+     * shrunk.
+     */
     private static List<Integer> releases(long heapBytes, int... recent) {
         MemoryRelease release = settledAt(SMALL);
         List<Integer> over = new ArrayList<>();
@@ -42,7 +45,7 @@ class MemoryReleaseTest {
 
     /** The heap was last shrunk while the backlog was there, and has not grown since. */
     @Test
-    void whatABacklogTookGoesBackAtTheFirstStandstillAndOnce() {
+    void aBacklogsMemoryIsReleasedOnceAtTheFirstStandstill() {
         MemoryRelease release = settledAt(GROWN);
         release.settled(new Heap(0, GROWN, 0, GROWN, 32 * MIB));
         Heap drained = new Heap(1, GROWN, 0, GROWN, 0);
@@ -95,7 +98,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aBacklogThatStaysIsNoReason() {
+    void aBacklogThatRemainsCausesNoRelease() {
         MemoryRelease release = settledAt(GROWN);
         for (int burst = 1; burst <= 100; burst++) {
             Heap full = new Heap(32L * burst, GROWN, 0, GROWN, 32 * MIB);
@@ -105,7 +108,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aBurstThatLeftLittleTakesAWholePeriodOfStandstill() {
+    void afterABurstWithoutABacklogTheReleaseWaitsForAWholeQuietPeriod() {
         MemoryRelease release = settledAt(SMALL);
         Heap grown = new Heap(100, SMALL, 0, 2 * SMALL, 0);
         for (int look = 1; look < 2 * MemoryRelease.LOOKS_PER_PERIOD; look++) {
@@ -120,7 +123,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void whatGoesOnAtALowRateIsALull() {
+    void aLowRateOfCollectionsCountsAsALull() {
         assertEquals(List.of(5), releases(GROWN, 100, 100, 10, 10, 10, 10));
         assertEquals(List.of(4), releases(GROWN, 3, 1, 1, 1, 1));
     }

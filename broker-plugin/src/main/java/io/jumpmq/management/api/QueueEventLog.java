@@ -136,7 +136,7 @@ public final class QueueEventLog {
                 after.members().stream().filter(Member::present).count());
     }
 
-    /** Null if the member has not changed. */
+    /** Describes how a member has changed; null if it has not. */
     private static @Nullable String change(@Nullable Member old, Member now, QueueEvent.Reassigned event) {
         Number weight = Weights.valueOf(Weights.unscaled(now.weight(), event.scaleAfter()));
         if (!now.present()) {

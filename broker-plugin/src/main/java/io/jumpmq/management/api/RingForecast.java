@@ -127,7 +127,7 @@ public final class RingForecast<D> {
     List<Map<String, @Nullable Object>> movedPausedKeys() {
         List<Map<String, @Nullable Object>> moved = new ArrayList<>();
         Map<JsonNode, Boolean> withoutHash =
-                new HashMap<>(); // By the key's destinations, because each answer walks all flows.
+                new HashMap<>(); // Cached by the key's destinations, because each result walks all flows.
         for (JsonNode paused : status.path(RingPauses.FIELD)) {
             boolean isCertain = paused.hasNonNull("hash");
             D to = isCertain ? change.after().destinationOf(hash(paused)) : null;

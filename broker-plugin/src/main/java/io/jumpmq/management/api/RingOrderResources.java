@@ -29,7 +29,7 @@ final class RingOrderResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
     private static final int MAX_WAITS = 100;
 
-    /** In a node's counts, precedes the name of a waiting queue that has reached its length limit. */
+    /** In a node's counts, this prefix marks the name of a waiting queue that has reached its length limit. */
     private static final String FULL = "full/";
 
     private final Node node;
@@ -47,7 +47,7 @@ final class RingOrderResources {
         routes.post("/rings/{vhost}/{exchange}/release", Call::vhost, this::release);
     }
 
-    /** Null unless the call's ring is ordered. */
+    /** The ordering of the request's ring; null if the ring is not ordered. */
     static @Nullable RingOrdering ordering(Call call) {
         return call.visibleVhost().requireExchange(call.at("exchange")).ordering();
     }
@@ -56,7 +56,7 @@ final class RingOrderResources {
         return ReportedWait.byExchange(call.visibleVhost()).getOrDefault(call.at("exchange"), List.of());
     }
 
-    /** The fields of a ring's document. */
+    /** The fields of a ring's document that describe its ordering and its waits. */
     Map<String, @Nullable Object> document(Call call) {
         RingOrdering ordering = ordering(call);
         List<ReportedWait> waits = waits(call);
@@ -91,7 +91,7 @@ final class RingOrderResources {
         return call.visibleVhost().ringWaits().lostOrders(call.at("exchange"));
     }
 
-    /** For an entry of the ring's history; null if the change has kept order so far. */
+    /** Describes how a change in the ring's history gave up order; null if it has kept order so far. */
     static @Nullable Map<String, @Nullable Object> lostOrder(Call call, RingChange<?> change) {
         return lostOrders(call).stream()
                 .filter(lost -> change.before().epoch() < lost.ringEpoch()
@@ -120,7 +120,10 @@ final class RingOrderResources {
         return map;
     }
 
-    /** The messages left in the draining queues that this node leads, and those held by its full queues. */
+    /**
+     * Counts the messages that remain in the awaited queues that this node leads, and those that its full waiting
+     * queues hold back.
+     */
     private Answer ownCounts(Call call) {
         Map<String, Long> messages = new HashMap<>();
         waits(call).stream()
@@ -143,7 +146,10 @@ final class RingOrderResources {
         return wait.ringWait().queueId() + "/" + wait.ringWait().epoch();
     }
 
-    /** An operator has moved messages out of a queue while other queues waited for these drains of it. */
+    /**
+     * Records that an operator has moved messages out of a queue while other queues waited for it, which can break
+     * their order.
+     */
     static void recordMove(Call call, QueueRecord queue, List<RingWait> awaited) {
         LOG.warn(
                 "user '{}' moved messages out of {} while an ordered ring waited for it:"
@@ -158,7 +164,7 @@ final class RingOrderResources {
         }
     }
 
-    /** Needs the permissions of a weight change for the queues that wait. */
+    /** Releases the waiting queues. The user needs the same permissions as for changing their weights. */
     private Answer release(Call call) {
         VirtualHost vhost = call.vhost();
         String exchange = call.at("exchange");

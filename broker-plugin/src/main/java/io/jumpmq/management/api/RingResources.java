@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /rings}: the rings of consistent-hash exchanges, which no other broker shows. */
+/** {@code /rings}: shows and changes the rings of consistent-hash exchanges. RabbitMQ has no such routes. */
 final class RingResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
 
-    /** Weights are changed one after the other, so that what is answered is what has happened. */
+    /** Serialises weight changes, so that each response describes the change that its own request made. */
     private final ReentrantLock changing = new ReentrantLock();
 
     private final Node node;
@@ -47,7 +47,7 @@ final class RingResources {
     private final RingOrderResources order;
     private final RingPauses pauses;
 
-    /** What a ring is on each node. */
+    /** Gathers a ring's state from every node. */
     private final Function<Call, List<ScatterGather.Part>> views;
 
     RingResources(Node node, ScatterGather gathering, QueueDocuments queues, RingPauses pauses) {
@@ -88,7 +88,10 @@ final class RingResources {
                 .get(ring + "/export", call -> export(call, router(call).state()));
     }
 
-    /** As for a binding. Write permission on the destinations is checked once the body names them. */
+    /**
+     * Checks the same permissions as for a binding. Write permission on the destinations is checked once the body names
+     * them.
+     */
     static void requireChangeable(Call call) {
         VirtualHost vhost = call.vhost();
         router(call, vhost);
@@ -106,13 +109,13 @@ final class RingResources {
         return Rings.require(vhost, call.at("exchange"));
     }
 
-    /** What the ring is on this node, and up to where of the cluster's log that is so. */
+    /** The ring's state on this node, with the node's applied index in the catalog's log. */
     private Answer view(Call call) {
         record View(RingState<RingMember> ring, long appliedIndex) {}
         View view = Call.await(node.broker()
                 .commands()
                 .look(unused -> new View(router(call).state(), node.cluster().appliedIndex())));
-        Map<String, @Nullable Object> map = RingDocuments.head(view.ring); // The digest would delay the catalog's loop.
+        Map<String, @Nullable Object> map = RingDocuments.head(view.ring); // Hashing would delay the catalog's loop.
         map.put("applied_index", view.appliedIndex);
         return Answer.of(map);
     }
@@ -263,12 +266,12 @@ final class RingResources {
         return restore(call, call.vhost(), RingDocuments.array(call.json()));
     }
 
-    /** What the ring was before the change that led to the path's epoch. */
+    /** The ring's state before the change that led to the epoch in the path. */
     private static Command.RingArray before(Call call, ConsistentHashRouter router) {
         return RingDocuments.array(changeAt(call, router).before());
     }
 
-    /** The change that led to the path's epoch. */
+    /** The change that led to the epoch in the path. */
     static RingChange<RingMember> changeAt(Call call, ConsistentHashRouter router) {
         return router.history().stream()
                 .filter(entry -> Long.toString(entry.change().after().epoch()).equals(call.at("epoch")))
@@ -333,8 +336,8 @@ final class RingResources {
     }
 
     /**
-     * What a command has made of a ring since it had that epoch: not what others, such as clients that bind, have made of it
-     * before and after. Nothing, if it was as wanted.
+     * Finds a command's own change in the history since an epoch, ignoring changes by others, such as clients that
+     * bind. The result is an empty change if the ring already had the requested state.
      */
     private static RingChange<RingMember> made(
             ConsistentHashRouter router, long since, Predicate<RingHistory.Entry> isIts) {
@@ -348,7 +351,7 @@ final class RingResources {
         return made;
     }
 
-    /** Whether a change gives these weights, and leaves all others as they were. */
+    /** Whether a change sets exactly these weights, and leaves all others unchanged. */
     private static boolean gives(RingChange<RingMember> change, List<Command.Weight> weights) {
         Map<List<String>, Integer> wanted = new HashMap<>();
         weights.forEach(

@@ -58,7 +58,7 @@ public final class RingWarnings<D> {
                 .toList();
     }
 
-    /** The warnings that follow from the buckets alone. */
+    /** The warnings that follow from the ring's buckets alone, without a running broker. */
     public List<Warning> ofBuckets() {
         double avoidable = change.movement().total() - minimum(change);
         if (change.movement().total() <= USUAL_MULTIPLE * minimum(change) + NEGLIGIBLE_SHARE) {

@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One scrape of the waits of ordered rings. */
+/** Collects the metrics of ordered rings' waits for one scrape. */
 final class RingOrderMetrics {
     private static final int MAX_PAIRS = 1_000;
 
@@ -67,7 +67,10 @@ final class RingOrderMetrics {
         }
     }
 
-    /** A later change's count includes those of the earlier ones. */
+    /**
+     * The remaining messages for each pair of waiting and awaited queue. A later change's count includes those of the
+     * earlier ones.
+     */
     private Map<Pair, Long> messages(VirtualHost vhost, List<ReportedWait> waits) {
         Map<Pair, Long> counts = new LinkedHashMap<>();
         for (ReportedWait wait : waits) {
