@@ -1,4 +1,4 @@
-/** {@code jumpmq ring} and {@code jumpmq elastic}: inspect and change how keys map to queues. */
+/** {@code jumpmq ring} and the elastic queue commands of {@code jumpmq queues}: inspect and change where keys go. */
 @NullMarked
 package io.jumpmq.cli.ring;
 
