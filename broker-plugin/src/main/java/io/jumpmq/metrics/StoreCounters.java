@@ -1,5 +1,7 @@
 package io.jumpmq.metrics;
 
+import java.util.concurrent.atomic.LongAdder;
+
 /**
  * Counts the messages that a store has written and read back. The writing thread counts the appends, and the reading
  * threads count the reads. The values only grow.
@@ -8,7 +10,7 @@ public final class StoreCounters {
     private long written;
     private long pagedOut;
     private long pagedOutBytes;
-    private long read;
+    private final LongAdder read = new LongAdder();
 
     /**
      * Counts an appended message.
@@ -26,7 +28,7 @@ public final class StoreCounters {
 
     /** Counts messages that were read back for their queues. */
     public void read(int messages) {
-        read += messages;
+        read.add(messages);
     }
 
     /** The number of persistent messages that were written. */
@@ -46,6 +48,6 @@ public final class StoreCounters {
 
     /** The number of messages that were read back for their queues. */
     public long read() {
-        return read;
+        return read.sum();
     }
 }
