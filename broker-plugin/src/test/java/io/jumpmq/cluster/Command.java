@@ -1,4 +1,4 @@
 package io.jumpmq.cluster;
 
-/** An operation of the log: what a client wants appended, known by its request id. */
+/** An append operation of a client, identified by its request id. */
 record Command(int client, int number) {}

@@ -73,14 +73,14 @@ final class KeyedWorkStory extends Story {
     private final Map<String, Long> retiredAtMillis = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
 
-    /** Without it, nodes leave only as operators plan it. */
+    /** If this is false, nodes leave only when operators plan it. */
     private final boolean hasFailures = !oneIn(3);
 
     private final boolean hasClassicQueues = oneIn(2);
     private final long timeoutMillis = pick(List.of(0, 0, 2_000, 10_000));
     private boolean keepsOrder = timeoutMillis == 0;
 
-    /** Its consumers process nothing. */
+    /** The queue whose consumers process nothing. */
     private String slowQueue = "";
 
     private ClusteredNode drained;
@@ -186,7 +186,7 @@ final class KeyedWorkStory extends Story {
         }
     }
 
-    /** Does what the controllers do later than most stories last. */
+    /** Returns leads now, because the controllers would do so only after most stories have ended. */
     private void returnLeads(ClusteredNode node) {
         List<ReplicaRequest> requests = new ArrayList<>();
         for (QueueRecord queue : node.broker().vhost().queuesInOrder()) {

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What became of each message of a {@link KeyedWorkStory}, and the promises that clients can check against that. */
+/** Records the fate of each message of a {@link KeyedWorkStory}, and checks the guarantees that clients can observe. */
 final class WorkLedger {
     static final String DEAD_LETTERS = "dead";
 
@@ -142,7 +142,7 @@ final class WorkLedger {
         return toResend.poll();
     }
 
-    /** An operator has fetched it, so that it may lose its place and be delivered anew. */
+    /** An operator has fetched the message, so it may lose its place and be delivered again. */
     void moved(String name) {
         counts.add("moved messages");
         jobs.get(name).isMoved = true;

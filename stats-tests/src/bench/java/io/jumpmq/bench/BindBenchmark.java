@@ -26,7 +26,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class BindBenchmark {
     private static final int BUCKETS = 1_000_000;
 
-    /** The weight of each destination that is there: a hundred large ones, or a million small ones. */
+    /** The weight of each existing destination: a hundred large ones, or a million small ones. */
     @Param({"10000", "1"})
     public int weight;
 

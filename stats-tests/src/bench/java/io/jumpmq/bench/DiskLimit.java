@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * What the disk itself can do, for a figure beside those of the store: appending and flushing 4 kB and 1 MB at a time, to a file
- * that is filled in advance, as the store does. It takes a directory. A single file of Java, which Java runs as it is:
+ * Measures the disk's own limit, to compare with the store: it appends and flushes 4 kB and 1 MB at a time to a
+ * preallocated file, as the store does. Run it as a single source file:
  *
  * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/DiskLimit.java DIRECTORY</pre>
  */
@@ -23,7 +23,7 @@ public final class DiskLimit {
     private DiskLimit() {}
 
     /** Measures and prints. */
-    @SuppressWarnings("SystemOut") // That is what it is for.
+    @SuppressWarnings("SystemOut") // This program prints its results.
     public static void main(String[] arguments) throws IOException {
         Path file = Files.createTempFile(Path.of(arguments.length == 0 ? "." : arguments[0]), "disk-limit", ".tmp");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -48,7 +48,7 @@ public final class DiskLimit {
         }
     }
 
-    /** How long each took, sorted, in nanoseconds. */
+    /** Returns the sorted durations of the flushes, in nanoseconds. */
     private static long[] run(FileChannel channel, int size, int count) throws IOException {
         ByteBuffer data = ByteBuffer.allocateDirect(size);
         long[] nanos = new long[count];

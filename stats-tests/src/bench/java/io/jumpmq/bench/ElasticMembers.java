@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * pass     URI KEYS PARKED             checks that all other keys pass those, in the queue of park
  * </pre>
  */
-@SuppressWarnings("SystemOut") // A program for people.
+@SuppressWarnings("SystemOut") // This program prints its results.
 public final class ElasticMembers {
     private static final int MEMBERS = 12;
     private static final int CONFIRM_EVERY = 5_000;

@@ -18,8 +18,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The CPU that no broker can do without for a message that comes alone: one thread is woken, reads 1 kB and sends it back, a thousand
- * times a second; then the same with a write and a flush in between. A single file of Java, which Java runs as it is:
+ * Measures the least CPU that any broker needs for a single message: one thread wakes, reads 1 kB and sends it back, a
+ * thousand times a second. It then repeats that with a write and a flush in between. Run it as a single source file:
  *
  * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/RelayLimit.java DIRECTORY</pre>
  */
@@ -36,7 +36,7 @@ public final class RelayLimit {
     }
 
     /** Measures and prints. */
-    @SuppressWarnings("SystemOut") // That is what it is for.
+    @SuppressWarnings("SystemOut") // This program prints its results.
     public static void main(String[] arguments) throws Exception {
         Path path = Files.createTempFile(Path.of(arguments[0]), "relay", null);
         Files.write(path, new byte[MESSAGES * BYTES]);

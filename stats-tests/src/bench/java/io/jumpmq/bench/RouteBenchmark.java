@@ -19,7 +19,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** From a key to its destination, and the two halves of that way. */
+/** Routing a key to its destination, and the two halves of that: the hash and the bucket. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -39,7 +39,7 @@ public class RouteBenchmark {
     private HashAlgorithm hash = HashAlgorithm.JUMP;
     private RingState<String> ring = RingState.empty(hash);
 
-    /** All keys one behind the other: what is measured is the algorithm, not the cache. */
+    /** All keys are in one array, so that the benchmark measures the algorithm and not the cache. */
     private final byte[] keys = new byte[KEYS * KEY_LENGTH];
 
     private final long[] hashes = new long[KEYS];

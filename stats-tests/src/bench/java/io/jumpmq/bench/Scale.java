@@ -25,14 +25,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What a message costs brokers as there are more queues, connections or publishers, or larger bodies: a table in Markdown, and a picture.
- * Brokers run already, on Linux and on this machine; {@code jumpmq perf} loads one after the other for {@code DURATION} seconds (3) at each point.
- * {@code JUMPMQ} names the launcher, {@code ./jumpmq} by default. A single file of Java, which Java runs as it is:
+ * Measures a message's CPU cost as the number of queues, connections or publishers, or the size of bodies, grows. It
+ * writes a Markdown table and a chart. The brokers must already run on this Linux machine. {@code jumpmq perf} loads
+ * each in turn for {@code DURATION} seconds (3) at each point. {@code JUMPMQ} names the launcher, {@code ./jumpmq} by
+ * default. Run it as a single source file:
  *
  * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/Scale.java queues|connections|publishers|sizes|cores PICTURE NAME=URI,PID[,MOST] …</pre>
  *
- * <p>{@code PID} is the process whose CPU and memory count; beyond {@code MOST} a broker is left out. Publishers at full rate wait
- * for confirms: what lies in a socket has cost nothing yet.
+ * <p>{@code PID} is the process whose CPU and memory count, and a broker is skipped at points beyond {@code MOST}.
+ * Publishers at full rate wait for confirms, because a message that is still in a socket has cost nothing yet.
  */
 public final class Scale {
     private static final String LAUNCHER = System.getenv().getOrDefault("JUMPMQ", "./jumpmq");
@@ -46,7 +47,10 @@ public final class Scale {
     private Scale() {}
 
     private enum Curve {
-        /** All messages go through one ring; nobody consumes, and a queue drops its oldest for each: all hold 10,000 together. */
+        /**
+         * All messages go through one ring, without consumers. The queues hold 10,000 messages together, and drop their
+         * oldest.
+         */
         QUEUES("queues on a ring", 1, 10, 100, 1_000, 10_000) {
             @Override
             String load(int x) {
@@ -54,7 +58,7 @@ public final class Scale {
                         + x + " --queue-args x-max-length=" + 10_000 / x + " -y 0 -K -s 1000 -c 2000";
             }
         },
-        /** Besides a publisher and a consumer that have 5,000 messages a second, all others are idle. */
+        /** One publisher and one consumer move 5,000 messages a second, and all other connections are idle. */
         CONNECTIONS("open connections", 1, 10, 100, 1_000, 10_000) {
             @Override
             String load(int x) {
@@ -73,7 +77,7 @@ public final class Scale {
                 return "-u scale --durable -a -s " + x + " -c " + Math.min(2_000, (8 << 20) / x);
             }
         },
-        /** The broker is held to so many by {@code taskset}; the curve ends with those that this machine has. */
+        /** {@code taskset} limits the broker's cores. The curve ends at the number that this machine has. */
         CORES("cores", 1, 2, 4, 8, 16) {
             @Override
             String load(int x) {
@@ -84,7 +88,7 @@ public final class Scale {
 
         private final String axis;
 
-        @SuppressWarnings("ImmutableEnumChecker") // Nobody writes to it.
+        @SuppressWarnings("ImmutableEnumChecker") // The array is never modified.
         private final int[] points;
 
         Curve(String axis, int... points) {
@@ -106,7 +110,10 @@ public final class Scale {
                     parts.length > 2 ? Integer.parseInt(parts[2]) : Integer.MAX_VALUE);
         }
 
-        /** In hundredths of a second, as Linux counts. Without Java's compilers: what they take does not grow with anything here. */
+        /**
+         * The CPU time in Linux's ticks of 10 ms. The JIT compilers are left out, because their work does not grow with
+         * the load.
+         */
         long cpuTicks() throws IOException {
             Path process = Path.of("/proc/" + pid);
             long ticks = ticks(Files.readString(process.resolve("stat")));
@@ -116,7 +123,7 @@ public final class Scale {
                         String stat = Files.readString(thread.resolve("stat"));
                         ticks -= stat.contains(" CompilerThre") ? ticks(stat) : 0;
                     } catch (IOException e) {
-                        // It has just ended.
+                        // The thread has just ended.
                     }
                 }
             }
@@ -140,7 +147,7 @@ public final class Scale {
     private record Cost(double micros, double perSecond, long megabytes) {}
 
     /** Measures, prints and draws. */
-    @SuppressWarnings("SystemOut") // That is what it is for.
+    @SuppressWarnings("SystemOut") // This program prints its results.
     public static void main(String[] arguments) throws Exception {
         Curve curve = Curve.valueOf(arguments[0].toUpperCase(Locale.ROOT));
         List<Broker> brokers =
@@ -150,7 +157,7 @@ public final class Scale {
                 + brokers.stream().map(Broker::name).collect(Collectors.joining(" | ")) + " |");
         System.out.println("|---|" + "---|".repeat(brokers.size()));
         for (Broker broker : brokers) {
-            measure(curve, curve.points[0], broker); // For its compiler.
+            measure(curve, curve.points[0], broker); // This warms up the broker's JIT compiler.
         }
         for (int x : curve.points) {
             if (curve == Curve.CORES && x > CORES) {
@@ -180,7 +187,7 @@ public final class Scale {
             while (curve == Curve.CONNECTIONS && idle.size() < x - 2) {
                 connect(broker, Math.min(x - 2 - idle.size(), BATCH), idle);
             }
-            load(curve.load(x) + " -C 1", broker); // Declares.
+            load(curve.load(x) + " -C 1", broker); // This run only declares the topology.
             long before = broker.cpuTicks();
             String result = load(curve.load(x) + " -p -z " + SECONDS, broker);
             long ticks = broker.cpuTicks() - before;
@@ -220,7 +227,7 @@ public final class Scale {
         return Long.parseLong(matcher.group(1));
     }
 
-    /** Opens connections of guest to "/" that do nothing more; each sends all of its handshake at once. */
+    /** Opens idle connections as guest. Each sends its whole handshake at once. */
     private static void connect(Broker broker, int count, List<Socket> connections) throws IOException {
         byte[] handshake = handshake();
         int before = connections.size();
@@ -252,7 +259,10 @@ public final class Scale {
         out.putShort((short) type).putShort((short) id).put(bytes).put((byte) 0xCE);
     }
 
-    /** Microseconds by what grows, both in powers of ten: from {@code low} to {@code high}, and from one end of the curve to the other. */
+    /**
+     * A chart of microseconds against the growing quantity, with logarithmic axes: from {@code low} to {@code high},
+     * and over the whole curve.
+     */
     private record Picture(Curve curve, double low, double high) {
         private static final int WIDTH = 480;
         private static final int HEIGHT = 280;

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  * through their queues and a queue without a window in turn. Arguments: URI, the broker's process id, queue type, ids,
  * rounds.
  */
-@SuppressWarnings("SystemOut") // A program for people.
+@SuppressWarnings("SystemOut") // This program prints its results.
 public final class WindowCost {
     private static final List<String> QUEUES = List.of("without", "small", "large");
     private static final int ROUND_MESSAGES = 30_000;

@@ -1,4 +1,4 @@
-/** How fast the heart is: JMH benchmarks, with random keys so that no branch predictor learns them by heart. */
+/** JMH benchmarks of the ring. They use random keys, so that the branch predictor cannot learn them. */
 @NullMarked
 package io.jumpmq.bench;
 

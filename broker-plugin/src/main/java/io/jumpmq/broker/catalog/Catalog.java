@@ -73,17 +73,16 @@ public final class Catalog {
         return access.users();
     }
 
-    /** The cluster that the catalog belongs to. */
     public ClusterRecord cluster() {
         return cluster;
     }
 
-    /** The values are JSON. */
+    /** The global parameters by name, as JSON. */
     public Map<String, String> globalParameters() {
         return Collections.unmodifiableMap(globalParameters);
     }
 
-    /** Grows with every change that may alter a route, or who may take it. */
+    /** Increases with every change that may alter a route or a permission to publish. */
     public long routingVersion() {
         return routingVersion.get();
     }
@@ -104,7 +103,7 @@ public final class Catalog {
         return access;
     }
 
-    /** All virtual hosts, in the order of their names: the same on every node. */
+    /** Returns the virtual hosts sorted by name, so that the order is the same on every node. */
     public List<VirtualHost> inOrder() {
         return vhosts.values().stream()
                 .sorted(Comparator.comparing(VirtualHost::name))
@@ -121,7 +120,10 @@ public final class Catalog {
         return nodes.get(node);
     }
 
-    /** A queue's site with its node's current incarnation, instead of the one in which the queue came there. */
+    /**
+     * Returns a queue's site with its node's current incarnation, instead of the incarnation in which the queue was
+     * placed there.
+     */
     public QueueSite currentSite(QueueRecord queue) {
         QueueSite site = queue.site();
         return new QueueSite(nodes.getOrDefault(site.node().node(), site.node()), site.id());
@@ -137,7 +139,10 @@ public final class Catalog {
         return replicas;
     }
 
-    /** Whether replication has only waited for a move that is over now; any member's admission then begins it. On the catalog's loop. */
+    /**
+     * Whether the cluster can now switch to replication, because the last move of the old kind has ended. The next
+     * admission of a member makes the switch. Call it on the catalog's loop.
+     */
     public boolean isReplicationDue() {
         return cluster.awaitsOnlyMoves() && !replicas.hasOldMoves();
     }
@@ -163,7 +168,7 @@ public final class Catalog {
                 .toList();
     }
 
-    // For what is applied.
+    // The methods from here on are called while a change is applied.
 
     void created(Change.VhostCreated created) {
         vhosts.computeIfAbsent(created.name(), VirtualHost::new).describe(created);
@@ -208,7 +213,7 @@ public final class Catalog {
         replicas.add(queue);
     }
 
-    /** Gives a queue other policies; returns whether its settings change. */
+    /** Sets a queue's effective policy, and returns whether its settings changed. */
     boolean adopt(QueueRecord queue, EffectivePolicy policy) {
         replicas.remove(queue);
         boolean isChanged = queue.adopt(policy);
@@ -228,7 +233,7 @@ public final class Catalog {
         }
     }
 
-    /** All bindings of a virtual host, each as the change that would make it. On the catalog's loop. */
+    /** Returns all bindings of a virtual host as the changes that create them. Call it on the catalog's loop. */
     public List<Change.BindingAdded> bindings(VirtualHost vhost) {
         List<Change.BindingAdded> all = new ArrayList<>();
         vhost.exchangesInOrder()
@@ -246,7 +251,7 @@ public final class Catalog {
                 binding.table());
     }
 
-    /** The changes that lead to the present state: applied to an empty catalog, in their order, they make it again. */
+    /** Returns changes that recreate the current state when they are applied in order to an empty catalog. */
     public List<Change> snapshot() {
         List<Change> all = new ArrayList<>(access.snapshot());
         all.add(new Change.QueueIdsReserved(highestQueueId()));
@@ -286,14 +291,13 @@ public final class Catalog {
     }
 
     /**
-     * The histories of all rings, to be applied after {@link #snapshot}: of each its newest changes, as many as there is room
-     * for.
+     * Returns the newest history entries of each ring, up to a size limit. They are applied after {@link #snapshot}.
      */
     public List<Change> ringHistories() {
         return Rings.histories(inOrder());
     }
 
-    /** Never gives a queue an id up to this one: something of an older queue may still be around. */
+    /** Reserves all queue ids up to this one, because files of an older queue may still exist. */
     public void reserveQueueIds(long highest) {
         nextQueueId = Math.max(nextQueueId, highest + 1);
     }
@@ -304,16 +308,16 @@ public final class Catalog {
         return spreads ? queueIds.choose(vhost, name, nextQueueId) : nextQueueId;
     }
 
-    /** The highest id that a queue was given, or may not be given any more. */
+    /** The highest queue id that was assigned or reserved. */
     public long highestQueueId() {
         return nextQueueId - 1;
     }
 
     /**
-     * Makes a change that was decided.
+     * Applies a change.
      *
-     * @throws InapplicableException when it does not fit the catalog, which no decision of this catalog's does; a part of it
-     *     may have been made then
+     * @throws InapplicableException if the change does not fit the catalog, and may be partly applied. That never
+     *     happens to a change that was decided on this catalog
      */
     public void apply(Change change) {
         applyAll(List.of(change));
@@ -366,10 +370,10 @@ public final class Catalog {
         }
     }
 
-    /** Whether a change is to be durable; to be asked just before it is applied. */
+    /** Whether a change must be stored. Call it just before the change is applied. */
     public boolean isDurable(Change change) {
         if (change instanceof Change.RingNoted) {
-            return false; // Nobody waits for a note alone.
+            return false; // No client waits for a change that is only a note.
         }
         if (change instanceof Change.ExchangeDeclared declared) {
             return declared.durable();

@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives the catalog's changes, on the catalog's loop. */
 public interface CatalogObserver {
-    /** A queue came to be. Answers where to reach it; null: nowhere. */
+    /** A queue was declared. Returns its port, or null if it has none. */
     @Nullable QueuePort queueDeclared(QueueRecord queue);
 
     /** A queue has a new leader or other replicas. Its port stays the same. */
     void queuePlaced(QueueRecord queue);
 
-    /** A queue is gone; nothing is routed to it any more. */
+    /** A queue was deleted. */
     void queueDeleted(QueueRecord queue);
 
-    /** A queue has other rules than before. */
+    /** A queue's settings have changed. */
     void queueSettingsChanged(QueueRecord queue);
 
     /** A queue has a new epoch, its {@link Retirement} has changed, or the oldest change that it waited for has {@linkplain RingWait drained}. */
@@ -23,19 +23,19 @@ public interface CatalogObserver {
     /** A queue has a new epoch, in which it only loses keys. */
     default void queueLostKeys(QueueRecord queue) {}
 
-    /** The next changes include one of this exchange's ring. */
+    /** The next changes include a change of this exchange's ring. */
     default void ringChanging(VirtualHost vhost, ExchangeRecord ring) {}
 
     /** A virtual host was deleted, so its connections must close. */
     void vhostDeleted(String vhost);
 
-    /** A user is gone, and should not stay connected. */
+    /** A user was deleted, so that user's connections must close. */
     void userDeleted(String user);
 
-    /** Follows each change, after the calls above. */
+    /** Called after each change, and after the calls above. */
     default void applied(Change change) {}
 
-    /** Of a catalog that is only tried out: its queues run nowhere. */
+    /** The observer of a catalog that is only used for a dry run, and whose queues never start. */
     CatalogObserver NONE = new CatalogObserver() {
         @Override
         public @Nullable QueuePort queueDeclared(QueueRecord queue) {

@@ -24,17 +24,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of the catalog. Values only, so that it can be recorded and applied elsewhere. A binding and what it does to a
- * ring are one change.
+ * One change of the catalog's state. It holds only values, so that it can be stored and applied on other nodes. A
+ * binding and its effect on a ring are one change.
  */
 public sealed interface Change {
-    /** The most bytes that a change may take where it is recorded. A ring in a snapshot of the catalog may take more. */
+    /** The maximum size of an encoded change. Only a ring in a catalog snapshot may be larger. */
     int MAX_BYTES = 16 << 20;
 
-    /** Takes something away, so that the catalog needs less room than before; or comes with what does, and is as small. */
+    /** A change that is accepted on a full disk: it removes something, or it is small and accompanies a removal. */
     sealed interface Shrinking extends Change {}
 
-    /** Makes a ring another one, if the exchange has one. */
+    /** A change that alters an exchange's ring, if the exchange has one. */
     sealed interface OfRing extends Change {
         String vhost();
 
@@ -54,7 +54,7 @@ public sealed interface Change {
     /**
      * An exchange was declared.
      *
-     * @param home the node and its incarnation that it was declared on
+     * @param home the node, with its incarnation, on which it was declared
      */
     record ExchangeDeclared(
             String vhost,
@@ -83,9 +83,9 @@ public sealed interface Change {
      * A queue was declared.
      *
      * @param id never used for another queue
-     * @param home its leader, and the incarnation that it ends with if it is not recoverable
-     * @param owner the connection it is exclusive to; null: none
-     * @param elastic not implied by the arguments: earlier releases stored {@code x-elastic} and ignored it
+     * @param home its leader. A queue that is not recoverable ends with this incarnation
+     * @param owner the connection that it is exclusive to, or null
+     * @param elastic not implied by the arguments, because earlier releases stored {@code x-elastic} and ignored it
      */
     record QueueDeclared(
             String vhost,
@@ -98,7 +98,7 @@ public sealed interface Change {
             FieldTable arguments,
             boolean elastic)
             implements Change {
-        /** One that is not elastic. */
+        /** Declares a queue that is not elastic. */
         public QueueDeclared(
                 String vhost,
                 String name,
@@ -116,7 +116,7 @@ public sealed interface Change {
             return visitor.queueDeclared(this);
         }
 
-        /** Whether it is there again after a restart: an exclusive one is not, for its connection is not either. */
+        /** Whether the queue survives a restart. An exclusive queue does not, because its connection does not. */
         public boolean isRecoverable() {
             return durable && owner == null;
         }
@@ -150,7 +150,10 @@ public sealed interface Change {
         }
     }
 
-    /** A queue has these replicas now. It is recorded on a full disk too, since that is when a replica must leave the in-sync set. */
+    /**
+     * A queue has a new replica set. This is recorded on a full disk too, since that is when a replica must leave the
+     * in-sync set.
+     */
     record ReplicasChanged(String vhost, String name, ReplicaSet replicas) implements Placement, Shrinking {
         @Override
         public Set<Long> sites() {
@@ -192,7 +195,7 @@ public sealed interface Change {
     }
 
     /**
-     * Stands for a {@link WaitBegun} and a {@link QueueEpochRaised} of each of several queues that only lose keys, and
+     * Equivalent to a {@link WaitBegun} and a {@link QueueEpochRaised} for each of several queues that only lose keys,
      * all to the same queues.
      */
     record WaitsBegun(
@@ -204,7 +207,7 @@ public sealed interface Change {
         }
     }
 
-    /** Stands for a {@link WaitEnded} of each of a queue's drains up to an epoch. */
+    /** Equivalent to one {@link WaitEnded} for each of a queue's waits up to an epoch. */
     record WaitsEnded(String vhost, long queueId, long epoch) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -236,7 +239,7 @@ public sealed interface Change {
         }
     }
 
-    /** A queue has a new {@linkplain QueueRecord#epoch epoch}. It follows the drains of that epoch. */
+    /** A queue has a new {@linkplain QueueRecord#epoch epoch}. This change follows the waits of that epoch. */
     record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -244,7 +247,7 @@ public sealed interface Change {
         }
     }
 
-    /** Other nodes are down, cut off or drained than before. */
+    /** The set of nodes that are down, cut off or drained has changed. */
     record AvailabilityChanged(NodeAvailability availability) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -287,7 +290,7 @@ public sealed interface Change {
         }
     }
 
-    /** A virtual host came to be, or is described otherwise. */
+    /** A virtual host was created, or its metadata changed. */
     record VhostCreated(String name, String description, Set<String> tags, String defaultQueueType) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -299,7 +302,7 @@ public sealed interface Change {
         }
     }
 
-    /** A virtual host is gone; what was in it went before. */
+    /** A virtual host was deleted. Earlier changes have deleted its contents. */
     record VhostDeleted(String name) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -399,7 +402,7 @@ public sealed interface Change {
         }
     }
 
-    /** No queue gets an id up to this one any more: there were such queues, and something of them may still be around. */
+    /** No new queue may get an id up to this one, because files of deleted queues with those ids may still exist. */
     record QueueIdsReserved(long highest) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -407,7 +410,7 @@ public sealed interface Change {
         }
     }
 
-    /** A node has begun this incarnation; what belonged to those before it went before. */
+    /** A node has started a new incarnation. Earlier changes have deleted what belonged to its previous ones. */
     record NodeStarted(Incarnation node) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -454,10 +457,10 @@ public sealed interface Change {
     }
 
     /**
-     * A ring is this, and the bindings are those that it tells: of those there are, the ones that fit keep their arguments.
-     * Or: the state of an exchange of a plugin's type is this, and its bindings are those that there are.
+     * Replaces a ring, and derives the exchange's bindings from it. Existing bindings that match keep their arguments.
+     * For an exchange of a plugin's type, it replaces the router's state and leaves the bindings as they are.
      *
-     * @param snapshot as {@link Catalog#snapshot} makes it
+     * @param snapshot the state as {@link Catalog#snapshot} encodes it
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record RingRestored(String vhost, String exchange, byte[] snapshot) implements OfRing {
@@ -473,9 +476,9 @@ public sealed interface Change {
     }
 
     /**
-     * Destinations of a ring have other weights, all in one step; the bindings follow.
+     * Sets the weights of several destinations of a ring in one step, and updates their bindings.
      *
-     * @param weights 0: off the ring; their order decides where order is free
+     * @param weights a weight of 0 removes the destination. The list's order breaks ties in the assignment of buckets
      */
     record WeightsSet(String vhost, String exchange, List<Command.Weight> weights) implements OfRing {
         public WeightsSet {
@@ -489,10 +492,10 @@ public sealed interface Change {
     }
 
     /**
-     * A ring is going to be changed: for its history.
+     * Adds an entry to a ring's history, ahead of the change that it describes.
      *
-     * @param user whose change it is; empty: the broker's own
-     * @param before what the ring was; empty: what it is
+     * @param user who made the change; empty if the broker made it
+     * @param before the ring before the change; empty to use its current state
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record RingNoted(String vhost, String exchange, long atMillis, String user, byte[] before) implements Change {
@@ -509,9 +512,9 @@ public sealed interface Change {
     }
 
     /**
-     * The nodes of a cluster share this catalog from now on.
+     * A cluster was founded, and its nodes share this catalog from now on.
      *
-     * @param founder the node whose catalog it was
+     * @param founder the node whose catalog became the cluster's
      */
     record ClusterFounded(UUID id, NodeId founder) implements Change {
         @Override
@@ -521,9 +524,9 @@ public sealed interface Change {
     }
 
     /**
-     * A node belongs to the cluster, or is described otherwise.
+     * A node has joined the cluster, or its description has changed.
      *
-     * @param catalogVersion the newest rules of deciding that it knows
+     * @param catalogVersion the highest catalog version that it supports
      */
     record MemberPut(Member member, int catalogVersion) implements Change {
         @Override
@@ -532,7 +535,7 @@ public sealed interface Change {
         }
     }
 
-    /** A node does not belong to the cluster any more; what was its own went before. */
+    /** A node has left the cluster. Earlier changes have deleted its queues and connections. */
     record MemberRemoved(NodeId node) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -540,7 +543,7 @@ public sealed interface Change {
         }
     }
 
-    /** All members know these rules of deciding, and follow them from now on. */
+    /** All members support this catalog version, and apply its rules from now on. */
     record CatalogVersionRaised(int version) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -548,7 +551,7 @@ public sealed interface Change {
         }
     }
 
-    /** This node's catalog has parted from the cluster's: nothing of the log may be applied to it any more. */
+    /** This node's catalog differs from the cluster's, so no more log entries may be applied to it. */
     record Diverged(String reason) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -573,11 +576,11 @@ public sealed interface Change {
     }
 
     /**
-     * A request has been decided, whose changes came before; when it comes again, it is not decided again.
+     * Records the result of a request after its changes, so that a repeated request is not executed twice.
      *
-     * @param number counts the requests of an incarnation
-     * @param floor all requests below it have been answered, and do not come again
-     * @param refusal null: it was not refused
+     * @param number the request's sequence number within its incarnation
+     * @param floor all requests below this number have been answered, and are not repeated
+     * @param refusal null if the request succeeded
      */
     record RequestDecided(
             Incarnation origin,
@@ -593,7 +596,7 @@ public sealed interface Change {
     /**
      * Why a request was refused.
      *
-     * @param index which of its commands was
+     * @param index the position of the refused command in the request
      */
     record Refusal(int index, ReplyCode reply, String text) {}
 

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Makes changes that were decided, each of them; tells whether other routes may be the right ones then. */
+/** Applies each kind of change to the catalog, and returns whether routes may have changed. */
 final class ChangeApplier implements Change.Visitor<Boolean> {
     private final Catalog catalog;
     private final ExchangeTypes types;
@@ -221,7 +221,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             ring.restore(restored.snapshot(), VirtualHost.written(vhost.names()));
             follow(exchange, ring.bindingKeys());
         } else {
-            // Its bindings are made already; what went while it waited for its type is in its state still.
+            // The bindings already exist. The stored state may still name destinations that were deleted while the
+            // exchange's type was missing.
             exchange.router().restore(restored.snapshot(), VirtualHost.written(vhost.pastNames()));
         }
         return true;
@@ -240,7 +241,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean ringNoted(Change.RingNoted noted) {
         VirtualHost vhost = vhost(noted.vhost(), noted);
         Rings.note(vhost, noted);
-        if (noted.before().length == 0) { // Otherwise it restores the history.
+        if (noted.before().length == 0) { // A note with an earlier state restores the history from a snapshot.
             observer.ringChanging(vhost, vhost.requireExchange(noted.exchange()));
         }
         return false;
@@ -444,7 +445,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         return kind == DestinationKind.QUEUE ? vhost.requireQueue(name) : vhost.requireExchange(name);
     }
 
-    /** Another policy counts now, perhaps. */
+    /** Recomputes the effective policy of each queue and exchange. */
     private void followPolicies(VirtualHost vhost) {
         for (ExchangeRecord exchange : vhost.exchanges.values()) {
             exchange.adopt(EffectivePolicy.of(vhost.policies(), exchange.declared()));
@@ -460,7 +461,9 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         return destination instanceof QueueRecord queue ? queue.incoming : ((ExchangeRecord) destination).incoming;
     }
 
-    /** Where a destination has one binding at most, the new one takes the old one's place, and its buckets. */
+    /**
+     * If the exchange allows one binding per destination, the new binding replaces the old one and keeps its buckets.
+     */
     private static void add(ExchangeRecord source, BindingRecord binding) {
         source.router().bind(binding);
         BindingRecord old = source.current.get(binding.destination());
@@ -470,7 +473,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         note(source, binding);
     }
 
-    /** The router has its state already; the bindings follow. */
+    /** Updates the bindings to match a router whose state has already changed. */
     private static void follow(ExchangeRecord exchange, Map<Destination, String> keys) {
         for (BindingRecord binding : List.copyOf(exchange.bindings)) {
             String key = keys.get(binding.destination());

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A request to the catalog. {@code Decisions} turns it into changes. */
 public sealed interface Command {
-    /** A command about what is in a virtual host, which must be there. */
+    /** A command about the contents of a virtual host. It fails if the virtual host does not exist. */
     sealed interface InVirtualHost extends Command {
         String vhost();
     }
@@ -45,7 +45,7 @@ public sealed interface Command {
             return visitor.declareExchange(this);
         }
 
-        /** The same with other arguments. */
+        /** Returns a copy with other arguments. */
         public DeclareExchange with(FieldTable others) {
             return new DeclareExchange(vhost, name, type, durable, autoDelete, internal, others, connection);
         }
@@ -61,11 +61,11 @@ public sealed interface Command {
     /**
      * Declares a queue.
      *
-     * @param connection the one that asks
-     * @param exclusive only that connection may use it, and it goes away with it
-     * @param isSpread whether its leader is the node that leads the fewest queues, unless its arguments or a policy say
-     *     where
-     * @param groupSize the replicas of a quorum queue whose arguments give no number
+     * @param connection the declaring connection
+     * @param exclusive whether only that connection may use the queue, which is then deleted when it closes
+     * @param isSpread whether the node that leads the fewest queues becomes the leader, unless an argument or a policy
+     *     places it
+     * @param groupSize the number of replicas for a quorum queue whose arguments give none
      */
     record DeclareQueue(
             String vhost,
@@ -78,7 +78,7 @@ public sealed interface Command {
             boolean isSpread,
             int groupSize)
             implements InVirtualHost {
-        /** One with the default number of replicas. */
+        /** Declares a queue with the default number of replicas. */
         public DeclareQueue(
                 String vhost,
                 String name,
@@ -110,7 +110,7 @@ public sealed interface Command {
             return visitor.declareQueue(this);
         }
 
-        /** The same with other arguments. */
+        /** Returns a copy with other arguments. */
         public DeclareQueue with(FieldTable others) {
             return new DeclareQueue(
                     vhost, name, durable, exclusive, autoDelete, others, connection, isSpread, groupSize);
@@ -122,7 +122,7 @@ public sealed interface Command {
                     vhost, name, durable, exclusive, autoDelete, arguments, connection, true, groupSize);
         }
 
-        /** The same with another default for the number of replicas. */
+        /** Returns a copy with another default for the number of replicas. */
         public DeclareQueue withGroupSize(int size) {
             return new DeclareQueue(vhost, name, durable, exclusive, autoDelete, arguments, connection, isSpread, size);
         }
@@ -131,7 +131,7 @@ public sealed interface Command {
     /**
      * Deletes a queue.
      *
-     * @param id of the queue that is meant, so that a late command harms no newer one of that name
+     * @param id the queue's id, so that a late command does not delete a newer queue of the same name
      */
     record DeleteQueue(String vhost, String name, long id) implements InVirtualHost {
         @Override
@@ -148,7 +148,10 @@ public sealed interface Command {
         }
     }
 
-    /** Ends a queue's {@linkplain RingWait drains} up to an epoch, because they have finished. */
+    /**
+     * Ends a queue's {@linkplain RingWait ring waits} up to an epoch, because the queue has settled the awaited
+     * messages.
+     */
     record EndWaits(String vhost, long queueId, long epoch) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -157,9 +160,9 @@ public sealed interface Command {
     }
 
     /**
-     * As {@link EndWaits}, for drains that have timed out.
+     * As {@link EndWaits}, for waits that have timed out.
      *
-     * @param endsChain whether the drains that are chained to them end too
+     * @param endsChain whether the waits that are chained to them end too
      */
     record TimeOutWaits(String vhost, long queueId, long epoch, boolean isUnreachable, boolean endsChain)
             implements InVirtualHost {
@@ -169,7 +172,7 @@ public sealed interface Command {
         }
     }
 
-    /** Ends all drains of a ring, so that messages may overtake earlier ones of their keys. */
+    /** Ends all waits of a ring, so that messages may overtake earlier ones of their keys. */
     record ReleaseRing(String vhost, String exchange) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -178,8 +181,8 @@ public sealed interface Command {
     }
 
     /**
-     * Records that messages have left a queue unprocessed while other queues waited for them. It ends no drain, and these may
-     * have ended already. Only once all members know {@link ClusterRecord#BOUNDED_WAITS}.
+     * Records that messages have left a queue unprocessed while other queues waited for them. It ends no wait, and
+     * these waits may have ended already. It requires that all members know {@link ClusterRecord#BOUNDED_WAITS}.
      */
     record RecordLostOrder(String vhost, List<RingWait> ringWaits, LostOrder.Cause cause) implements InVirtualHost {
         public RecordLostOrder {
@@ -215,13 +218,13 @@ public sealed interface Command {
             return visitor.bind(this);
         }
 
-        /** The same with other arguments. */
+        /** Returns a copy with other arguments. */
         public Bind with(FieldTable others) {
             return new Bind(vhost, source, kind, destination, key, others, connection);
         }
     }
 
-    /** Takes a binding away; succeeds without effect when it is not there, or is not the current one. */
+    /** Removes a binding. It succeeds without effect if the binding does not exist or was replaced. */
     record Unbind(
             String vhost,
             String source,
@@ -236,13 +239,13 @@ public sealed interface Command {
             return visitor.unbind(this);
         }
 
-        /** The same with other arguments. */
+        /** Returns a copy with other arguments. */
         public Unbind with(FieldTable others) {
             return new Unbind(vhost, source, kind, destination, key, others, connection);
         }
     }
 
-    /** A connection has ended: its exclusive queues go. */
+    /** Deletes the exclusive queues of a closed connection. */
     record ReleaseConnection(ConnectionId connection) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -250,7 +253,10 @@ public sealed interface Command {
         }
     }
 
-    /** A connection's node has been unreachable for too long: its exclusive queues go, and the node has to close it. */
+    /**
+     * Deletes the exclusive queues of a connection whose node has been unreachable for too long. That node must then
+     * close the connection.
+     */
     record EvictConnection(ConnectionId connection) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -268,7 +274,7 @@ public sealed interface Command {
         }
     }
 
-    /** A node is shutting down: the queues that do not outlive this incarnation go now, which frees their names. */
+    /** Deletes the transient queues of a node that is shutting down, which frees their names. */
     record StopNode(Incarnation node) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -276,7 +282,7 @@ public sealed interface Command {
         }
     }
 
-    /** A node has begun a new incarnation: what was not to outlive those before it goes. */
+    /** Deletes the transient objects of a node's earlier incarnations after it has restarted. */
     record ReleaseNode(Incarnation node) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -285,9 +291,9 @@ public sealed interface Command {
     }
 
     /**
-     * Makes a virtual host, with the exchanges that every one has. Succeeds when it is there already.
+     * Creates a virtual host with the standard exchanges. It succeeds if the virtual host exists.
      *
-     * @param defaultQueueType what durable queues are whose declaration does not say it; empty: classic
+     * @param defaultQueueType the type of durable queues that are declared without one; empty for classic
      */
     record CreateVhost(String name, String description, Set<String> tags, String defaultQueueType) implements Command {
         @Override
@@ -316,7 +322,7 @@ public sealed interface Command {
         }
     }
 
-    /** Bounds for a virtual host. */
+    /** Sets the limits of a virtual host. */
     record SetVhostLimits(String vhost, VhostLimits limits) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -324,7 +330,7 @@ public sealed interface Command {
         }
     }
 
-    /** Makes a user, or gives an existing one another password and other tags; permissions stay. */
+    /** Creates a user, or replaces the password and tags of an existing one. Permissions are kept. */
     record PutUser(String name, PasswordHash password, Set<String> tags) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -362,9 +368,9 @@ public sealed interface Command {
     }
 
     /**
-     * Lets a user use topics freely again.
+     * Removes a user's topic permissions, so that all routing keys are allowed.
      *
-     * @param exchange null: on all exchanges
+     * @param exchange null for all exchanges
      */
     record ClearTopicPermissions(
             String vhost, String user, @Nullable String exchange) implements InVirtualHost {
@@ -458,7 +464,7 @@ public sealed interface Command {
         }
     }
 
-    /** Makes a policy, or replaces the one of that name. */
+    /** Creates a policy, or replaces the one of that name. */
     record SetPolicy(String vhost, Policy policy) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -473,13 +479,13 @@ public sealed interface Command {
         }
     }
 
-    /** So many buckets for a destination. */
+    /** The number of buckets for one destination. */
     record Weight(DestinationKind kind, String destination, int weight) {}
 
     /**
-     * Gives destinations of a ring other weights, all in one step; 0 takes one off the ring.
+     * Sets the weights of several destinations of a ring in one step. A weight of 0 removes the destination.
      *
-     * @param ifEpoch only while the ring has this epoch
+     * @param ifEpoch if present, the command fails unless the ring has this epoch
      */
     record SetWeights(String vhost, String exchange, List<Weight> weights, OptionalLong ifEpoch)
             implements InVirtualHost {
@@ -492,7 +498,7 @@ public sealed interface Command {
     /** A ring's array as runs of buckets, from bucket 0 on. */
     record RingArray(HashAlgorithm algorithm, long epoch, List<Weight> runs) {}
 
-    /** Makes a ring, and with it the bindings, exactly what it was elsewhere. Its epoch still only grows. */
+    /** Replaces a ring and its bindings with an exported one. The ring's epoch still only increases. */
     record RestoreRing(String vhost, String exchange, RingArray array, OptionalLong ifEpoch) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -501,9 +507,9 @@ public sealed interface Command {
     }
 
     /**
-     * A node wants to belong to the cluster, or to be described otherwise.
+     * Admits a node to the cluster, or updates its description.
      *
-     * @param catalogVersion the newest rules of deciding that it knows
+     * @param catalogVersion the highest catalog version that it supports
      */
     record AdmitMember(Member member, int catalogVersion) implements Command {
         @Override
@@ -520,7 +526,7 @@ public sealed interface Command {
         }
     }
 
-    /** A node will never come back, or is not to: its queues and all else that is its own goes with it. */
+    /** Removes a node from the cluster permanently, with its queues and connections. */
     record ForgetMember(NodeId node) implements Command {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -606,9 +612,10 @@ public sealed interface Command {
     }
 
     /**
-     * A node is about to record its start, and its replicas have got this far. One that is not listed has recorded no progress.
+     * Reports the progress of a node's replicas just before the node records its start. A replica that is not listed
+     * has recorded no progress.
      *
-     * @param isRestored whether its directory is marked as a backup
+     * @param isRestored whether the node's directory is marked as a backup
      */
     record ReportRestart(Incarnation node, List<Stored> replicas, boolean isRestored) implements OfReplicas {
         /** One replica in the node's store. */
@@ -621,9 +628,10 @@ public sealed interface Command {
     }
 
     /**
-     * The controller's view of the nodes. Queues whose leader is lost fail over.
+     * The controller's view of which nodes are reachable. Queues whose leader is lost fail over.
      *
-     * @param version of the {@link NodeAvailability} that the controller knew; the report is skipped if that has changed since
+     * @param version the version of the {@link NodeAvailability} that the controller knew; the report is skipped if
+     *     that has changed since
      */
     record ReportReach(long version, List<NodeId> down, List<NodeAvailability.Cut> cuts) implements OfReplicas {
         @Override

@@ -26,9 +26,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One virtual host: names, and the way of messages through its exchanges. The catalog's loop changes it; any thread reads. */
+/**
+ * One virtual host: its queues and exchanges by name, and the routing of messages through them. The catalog's loop
+ * changes it, and any thread may read it.
+ */
 public final class VirtualHost {
-    /** The exchange without a name: a message's key is the queue's name. */
+    /** The default exchange, which routes a message to the queue that its routing key names. */
     public static final String DEFAULT_EXCHANGE = "";
 
     private final String name;
@@ -57,7 +60,6 @@ public final class VirtualHost {
         created = newCreated;
     }
 
-    /** What it is for, in its makers' words. */
     public String description() {
         return created.description();
     }
@@ -66,12 +68,12 @@ public final class VirtualHost {
         return created.tags();
     }
 
-    /** What durable queues are whose declaration does not say it; empty: classic. */
+    /** The type of durable queues that are declared without one; empty for classic. */
     public String defaultQueueType() {
         return created.defaultQueueType();
     }
 
-    /** A declaration's arguments, with the type that such a queue has here if they do not name one. */
+    /** Returns a declaration's arguments, with the default queue type added if it applies. */
     public FieldTable withQueueType(FieldTable arguments, boolean durable, boolean exclusive, boolean autoDelete) {
         boolean isForAll = durable && !exclusive && !autoDelete;
         return !isForAll || defaultQueueType().isEmpty() || arguments.toMap().containsKey(QueueArguments.TYPE)
@@ -80,7 +82,9 @@ public final class VirtualHost {
                         QueueArguments.TYPE, new LongString(defaultQueueType().getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Turns the firehose tracer on until the broker restarts; an empty name turns it off. Any thread. */
+    /**
+     * Turns the firehose tracer on until the broker restarts. An empty node name turns it off. Any thread may call it.
+     */
     public void trace(String node) {
         tracedBy = node;
     }
@@ -89,7 +93,7 @@ public final class VirtualHost {
         return !tracedBy.isEmpty();
     }
 
-    /** The node that traces it. */
+    /** The name of the node that traces this virtual host. */
     public String tracedBy() {
         return tracedBy;
     }
@@ -104,7 +108,7 @@ public final class VirtualHost {
         return retirements;
     }
 
-    /** Whether a queue is on an ordered ring, or has yet to drain after a change of one. */
+    /** Whether a queue is on an ordered ring, or has yet to settle its messages from before a change of one. */
     public boolean hasOrderedKeys(QueueRecord queue) {
         return !ringWaits.ofQueue(queue.id()).isEmpty()
                 || exchanges().stream()
@@ -138,7 +142,7 @@ public final class VirtualHost {
         return all;
     }
 
-    /** A policy, or null; users' and operators' may have the same name. */
+    /** Returns a policy, or null. A user policy and an operator policy may have the same name. */
     public @Nullable Policy policy(String policy, boolean operator) {
         return (operator ? operatorPolicies : policies).get(policy);
     }
@@ -172,19 +176,19 @@ public final class VirtualHost {
         return name;
     }
 
-    /** Its destinations as bytes: Q or E, and the name. */
+    /** Encodes a destination as Q or E, followed by its name. */
     DestinationCodec<Destination> names() {
         return names((kind, missing) -> {
             throw new IllegalArgumentException("no " + kind + " '" + missing + "' in vhost '" + name + "'");
         });
     }
 
-    /** The same for what may be gone by now. */
+    /** As {@link #names}, but it also decodes destinations that have been deleted. */
     DestinationCodec<Destination> pastNames() {
         return names((kind, missing) -> new Gone(kind == DestinationKind.QUEUE, missing));
     }
 
-    /** How routers write destinations. */
+    /** Adapts a codec to the interface through which routers encode destinations. */
     static DestinationNames written(DestinationCodec<Destination> names) {
         return new DestinationNames() {
             @Override
@@ -257,9 +261,9 @@ public final class VirtualHost {
     }
 
     /**
-     * The exchange of that name.
+     * Returns the exchange of that name.
      *
-     * @throws AmqpException NOT_FOUND when there is none
+     * @throws AmqpException NOT_FOUND if there is none
      */
     public ExchangeRecord requireExchange(String exchange) {
         ExchangeRecord found = exchanges.get(exchange);
@@ -270,9 +274,9 @@ public final class VirtualHost {
     }
 
     /**
-     * The queue of that name.
+     * Returns the queue of that name.
      *
-     * @throws AmqpException NOT_FOUND when there is none
+     * @throws AmqpException NOT_FOUND if there is none
      */
     public QueueRecord requireQueue(String queue) {
         QueueRecord found = queues.get(queue);
@@ -282,7 +286,7 @@ public final class VirtualHost {
         return found;
     }
 
-    /** What one routing took, to be used again by the same thread. */
+    /** The buffers and the result of routing one message. One thread reuses them for each message. */
     public static final class Routing {
         private final RouteBuffer<Destination> found = new RouteBuffer<>();
         private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
@@ -294,7 +298,7 @@ public final class VirtualHost {
         private final List<@Nullable Destination> chosen = new ArrayList<>(0);
         private @Nullable Retirements retirements;
 
-        /** For a message's first routing, which rings count. */
+        /** For a message's first routing, which rings count in their statistics. */
         public Routing() {
             this(true);
         }
@@ -339,7 +343,7 @@ public final class VirtualHost {
             return retirements == null ? queue.epoch() : retirements.routeEpoch(queue);
         }
 
-        /** Whether another message with the same key, to the same exchange, goes the same way. */
+        /** Whether the route can be reused for another message with the same exchange and routing key. */
         public boolean mayRepeat() {
             return mayRepeat;
         }
@@ -366,7 +370,7 @@ public final class VirtualHost {
         RouteBuffer<Destination> found = routing.found;
         List<byte[]> more = copies(message);
         found.add(exchange);
-        // The buffer is the list of what is still to visit, too: what is found lands behind what finds it.
+        // The buffer also serves as the work list: destinations are appended as they are found.
         for (int i = 0; i < found.size(); i++) {
             if (found.get(i) instanceof ExchangeRecord visited) {
                 if (visited.isDelayed() && !isDue && holds(visited, message, routing)) {
@@ -481,9 +485,9 @@ public final class VirtualHost {
     }
 
     /**
-     * What a binding may lead to.
+     * Returns a valid destination for a binding.
      *
-     * @throws AmqpException NOT_FOUND when it is not there, ACCESS_REFUSED when it is the default exchange
+     * @throws AmqpException NOT_FOUND if it does not exist, ACCESS_REFUSED if it is the default exchange
      */
     public Destination requireDestination(DestinationKind kind, String name) {
         if (kind == DestinationKind.QUEUE) {

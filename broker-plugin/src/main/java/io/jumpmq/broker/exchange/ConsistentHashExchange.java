@@ -28,17 +28,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * To the one destination that owns the bucket of the message's hash. A binding's key is its weight, the destination's
- * number of buckets.
+ * Routes a message to the one destination that owns the bucket of its hash. A binding's key is its weight, which is the
+ * destination's number of buckets.
  *
- * <p>Arguments: {@code hash-header} (or {@code x-hash-on}) hashes that header, {@code hash-property} the property
- * message_id, correlation_id or timestamp, neither of them the routing key; {@code hash-algorithm} (or {@code
- * x-algorithm}) is one of {@link HashAlgorithm}.
+ * <p>The argument {@code hash-header} (or {@code x-hash-on}) hashes a header, and {@code hash-property} hashes the
+ * property message_id, correlation_id or timestamp. Without them, the routing key is hashed. {@code hash-algorithm} (or
+ * {@code x-algorithm}) names a {@link HashAlgorithm}.
  */
 public final class ConsistentHashExchange implements ExchangeType {
     public static final String NAME = "x-consistent-hash";
 
-    /** All that are read; each is listed with what it does among the tests. */
+    /** All arguments that this type reads. The tests list the effect of each. */
     public static final List<String> ARGUMENTS =
             List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm");
 
@@ -100,7 +100,10 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final HashAlgorithm algorithm;
         private final KeySource source;
 
-        /** Who is on the ring: a destination keeps its member, and so its counts. For the catalog's loop. */
+        /**
+         * The member of each destination on the ring. A destination keeps its member, and so its counters, across
+         * changes. Only the catalog's loop uses it.
+         */
         private final Map<Destination, RingMember> members = new HashMap<>();
 
         private final EpochCounter unroutable = new EpochCounter();
@@ -141,12 +144,12 @@ public final class ConsistentHashExchange implements ExchangeType {
             detours = List.copyOf(oldestFirst);
         }
 
-        /** Which keys have come. */
+        /** A sample of the distinct keys that were routed. */
         public KeySample keys() {
             return keys;
         }
 
-        /** Which keys come often. */
+        /** The most frequent keys. */
         public HotKeys hotKeys() {
             return hotKeys.current();
         }
@@ -156,22 +159,22 @@ public final class ConsistentHashExchange implements ExchangeType {
             return history.entries(ring.state());
         }
 
-        /** Notes that a change comes. For the catalog's loop. */
+        /** Starts a history entry for the next change. Call it on the catalog's loop. */
         public void note(long atMillis, String user) {
             history.add(new RingHistory.Note(atMillis, user, ring.state()));
         }
 
         /**
-         * Notes a change of an earlier time: of before all that are known, but for those that were noted like this.
+         * Restores a history entry from a snapshot. Restored entries precede all that were recorded since the start.
          *
-         * @param before what the ring was, as {@link #notes} tells it
+         * @param before the ring before the change, as {@link #notes} encodes it
          */
         public void note(long atMillis, String user, byte[] before, DestinationCodec<Destination> names) {
             history.add(new RingHistory.Note(
                     atMillis, user, RingSnapshot.decode(before, codec(names, RingMember::former))));
         }
 
-        /** What is known of changes, the newest first, and the bytes of what the ring was before each. */
+        /** The history entries, the newest first, each with the encoded ring from before its change. */
         public Map<RingHistory.Note, byte[]> notes(DestinationCodec<Destination> names, long maxBytes) {
             Map<RingHistory.Note, byte[]> all = new LinkedHashMap<>();
             long left = maxBytes;
@@ -186,7 +189,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             return all;
         }
 
-        /** What of a message is hashed, in words. */
+        /** Describes which part of a message is hashed. */
         public String hashedOn() {
             return source.toString();
         }
@@ -196,10 +199,10 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /**
-         * What the ring would be with other weights.
+         * Previews the ring with other weights.
          *
-         * @param wanted 0 takes a destination off; the order decides where order is free
-         * @throws IllegalArgumentException when a weight, or the ring, would be beyond its limit
+         * @param wanted a weight of 0 removes the destination. The map's order breaks ties in the assignment of buckets
+         * @throws IllegalArgumentException if a weight or the ring would exceed its limit
          */
         public RingPlan<RingMember> plan(Map<Destination, Integer> wanted) {
             RingState<RingMember> now = ring.state();
@@ -212,9 +215,9 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /**
-         * Gives destinations other weights, all in one step, as {@link #plan} tells. For the catalog's loop.
+         * Applies the result of {@link #plan} in one step. Call it on the catalog's loop.
          *
-         * @throws IllegalArgumentException as {@link #plan} does; nothing has changed then
+         * @throws IllegalArgumentException as {@link #plan} does, in which case nothing has changed
          */
         public void setWeights(Map<Destination, Integer> wanted) {
             Map<RingMember, Integer> weights = new LinkedHashMap<>();
@@ -281,7 +284,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             }
         }
 
-        /** The binding keys that it means, by destination. */
+        /** Each destination's weight as a binding key. */
         public Map<Destination, String> bindingKeys() {
             Map<Destination, String> keys = new LinkedHashMap<>();
             state().weights().forEach((member, weight) -> keys.put(member.destination(), Integer.toString(weight)));
@@ -302,7 +305,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             };
         }
 
-        /** How members are written, when destinations are written like this; what is read has no counts. */
+        /** Adapts a codec for destinations to ring members. A decoded member has fresh counters. */
         public static DestinationCodec<RingMember> codec(DestinationCodec<Destination> names) {
             return codec(names, RingMember::new);
         }
@@ -387,7 +390,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             return algorithm.hash(key);
         }
 
-        /** A text as Erlang prints a binary. */
+        /** Formats a text as Erlang prints a binary. */
         private static String erlang(String text) {
             return text.isEmpty() ? "<<>>" : "<<\"" + text + "\">>";
         }

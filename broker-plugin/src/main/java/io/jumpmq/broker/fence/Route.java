@@ -29,7 +29,7 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
 
     static final Target[] NO_TARGETS = {};
 
-    /** Of a message whose exchange is gone. */
+    /** The route of a message whose exchange was deleted. */
     public static Route none(long version) {
         return new Route(version, false, NO_TARGETS);
     }

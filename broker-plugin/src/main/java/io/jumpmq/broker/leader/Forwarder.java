@@ -164,7 +164,8 @@ final class Forwarder {
 
     private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
         credit.spend(target, message.footprint());
-        long bytes = (target.isHere() ? 1L : 2L) * message.footprint(); // A link has an encoded copy.
+        long bytes = (target.isHere() ? 1L : 2L)
+                * message.footprint(); // A message for another node also has an encoded copy in the link.
         memory.add(bytes);
         target.publish(loop, new Publication(message, 0, 0, retriesRefusal, 1, loop, (publication, outcome) -> {
             memory.add(-bytes);

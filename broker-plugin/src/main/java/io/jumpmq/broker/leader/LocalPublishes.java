@@ -93,7 +93,8 @@ final class LocalPublishes {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
-            stamps.forget(publish.origin()); // If its next publish were taken, this one would count as consumed.
+            stamps.forget(
+                    publish.origin()); // If the origin's next publish were accepted, this one would count as consumed.
             turnAway(publication);
         } else {
             history.recall(saved);
@@ -105,7 +106,8 @@ final class LocalPublishes {
         Publication publication = publish.publication();
         if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
             if (publish.resent() && core.isDuplicate(publication.message(), loop.nowMillis())) {
-                // An earlier leader has had it. The window discards it, where another queue would deliver it again.
+                // An earlier leader has received it. The deduplication window discards it, whereas another queue would
+                // deliver it again.
                 core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
             } else {
                 history.refuseRoute(publish.number());
@@ -122,7 +124,10 @@ final class LocalPublishes {
         }
     }
 
-    /** Not a publish that a length limit may have refused: the queue may have taken a later one of its key. */
+    /**
+     * Whether a resent publish may go to another queue. It may not if a length limit may have refused it, because this
+     * queue may have accepted a later message of its key.
+     */
     private boolean mayReroute(long number, Stamps.History history) {
         return history.isNew(number)
                 || (!history.wasTaken(number) && core.settings().overflow() == QueueSettings.Overflow.DROP_HEAD);
@@ -136,7 +141,9 @@ final class LocalPublishes {
     private void enqueue(NumberedPublish publish, Stamps.History history) {
         Publication publication = publish.publication();
         history.take(publish.number());
-        Stamp stored = queue.replicas() == null ? null : history.stamp(); // Only a later leader would read it.
+        Stamp stored = queue.replicas() == null
+                ? null
+                : history.stamp(); // Only a later leader would read the stamp, so a queue without replicas stores none.
         if (stored != null) {
             saved.taking(history);
         }

@@ -375,7 +375,8 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void requireCredit(Loop from, long consumer, boolean required) {
         sendTo(from, consumer, known -> {
-            known.creditRequired(required); // Before what it delivers by the new rule.
+            known.creditRequired(
+                    required); // The subscriber must learn of the new rule before the first delivery that follows it.
             core.requireCredit(known.consumer(), required, loop.nowMillis());
         });
     }
@@ -431,7 +432,7 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void settle(Loop from, Settlement how, Delivery delivery) {
         if (how == Settlement.ACK) {
-            from.send(loop, acknowledge, delivery); // It comes for each message, so it allocates nothing.
+            from.send(loop, acknowledge, delivery); // This runs for each message, so it must not allocate.
         } else {
             settle(from, how, List.of(delivery));
         }

@@ -29,7 +29,7 @@ final class RingGate {
     private final Barriers barriers = new Barriers();
     private final Gate gate;
 
-    /** Whether the gate has moved since the log got it. */
+    /** Whether the gate has moved since it was last stored in the log. */
     private boolean hasMoved;
 
     /** Created with the first barrier. */
@@ -63,7 +63,7 @@ final class RingGate {
         return route.epoch() < barriers.lastEpoch();
     }
 
-    /** Follows the catalog. */
+    /** Updates the barriers and the gate from the catalog. */
     void follow() {
         long known = queue.epoch();
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
@@ -111,7 +111,7 @@ final class RingGate {
         }
     }
 
-    /** An epoch that this node's catalog lacks may have drains too. */
+    /** An epoch that this node's catalog lacks may have waits too. */
     private long firstClosedEpoch() {
         long unknown = queue.epoch() + 1;
         return Math.min(unknown, ringWaits().firstAwaitedBy(queue.id()));

@@ -90,7 +90,7 @@ final class Intake {
         if (consumer != null) {
             assert !gate.isClosed() : "a new message passes the gate at " + gate.position();
             if (consumer.noAck() && id == null) {
-                PublishTicket.accept(ticket); // It leaves in this moment: nothing to store.
+                PublishTicket.accept(ticket); // The message is consumed at once, so it need not be stored.
             } else {
                 store(id, entry, ticket, nowMillis);
             }
@@ -100,7 +100,9 @@ final class Intake {
                 && !gate.isClosed()
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
-            PublishTicket.accept(ticket); // It had to be delivered at once or not at all: nothing to store either.
+            PublishTicket.accept(
+                    ticket); // With a TTL of 0 it had to be delivered at once or not at all, so it is not stored
+                             // either.
             deadLetters.die(entry, DeathReason.EXPIRED);
         } else {
             store(id, entry, ticket, nowMillis);
@@ -137,8 +139,12 @@ final class Intake {
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
         counters.countRefusal();
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
-            deadLetters.refused(
-                    newEntry(message, null, QueueEntry.NEVER, nowMillis)); // A stamp would say that it was taken.
+            deadLetters.refused(newEntry(
+                    message,
+                    null,
+                    QueueEntry.NEVER,
+                    nowMillis)); // The dead letter gets no stamp, because a stamp would say that the publish was
+                                 // accepted.
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);
         }

@@ -55,17 +55,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue: messages come in, wait their turn, go to consumers, and are gone when they are acknowledged. Deterministic
- * and single-threaded: it is handed the time and answers with calls on its ports ({@link ConsumerEndpoint},
- * {@link QueueOutput}, {@link MessageLog}, {@link PublishTicket}), which must not call it back before its own call ends.
- * All of it belongs to the queue's loop.
+ * The core of one queue: it accepts messages, keeps them in order, delivers them, and removes them when they are
+ * acknowledged. It is deterministic and belongs to the queue's loop. Callers pass in the time, and it answers through
+ * its ports ({@link ConsumerEndpoint}, {@link QueueOutput}, {@link MessageLog}, {@link PublishTicket}), which must not
+ * call it back before its own call ends.
  *
- * <p>Between two calls one of these holds: no message is ready, or no consumer can take one. Each call restores it before it
- * returns, so a message that arrives at an idle consumer passes straight through.
+ * <p>Between two calls, either no message is ready or no consumer can take one. So a message that arrives at an idle
+ * consumer passes straight through.
  *
- * <p>The rules are those of RabbitMQ 3.10's classic queues, and its priorities in a quorum queue those of RabbitMQ 4.2. On purpose
- * otherwise: an expired message is never delivered; a single active consumer's successor starts without a further event; and a quorum
- * queue, too, puts a requeued message back in its place. Elastic and holding queues differ in their {@link Backlog}, {@link Feed} and {@code Dispatcher}.
+ * <p>The rules are those of RabbitMQ 3.10's classic queues, and a quorum queue's priorities are those of RabbitMQ 4.2.
+ * It differs on purpose in three ways: an expired message is never delivered; a single active consumer's successor
+ * starts without a further event; and a quorum queue also puts a requeued message back in its place. Elastic and
+ * holding queues differ in their {@link Backlog}, {@link Feed} and {@code Dispatcher}.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -187,7 +188,7 @@ public final class MessageQueue {
         return storage.nextPosition();
     }
 
-    /** No ready or unsettled message has a lower position, and no later one will. */
+    /** A lower bound for the positions of all ready, unsettled and future messages. */
     public long oldestPosition() {
         return Math.min(nextPosition(), statistics.oldestPosition());
     }
@@ -196,12 +197,15 @@ public final class MessageQueue {
         return new Remainder(oldestPosition(), nextPosition(), (long) ready() + unacknowledged());
     }
 
-    /** The lowest position of the messages that have left for good since the last call; else {@link Long#MAX_VALUE}. */
+    /**
+     * The lowest position among the messages that were removed since the last call; {@link Long#MAX_VALUE} if there
+     * were none.
+     */
     public long takeOldestRemoved() {
         return storage.takeOldestRemoved();
     }
 
-    /** No message with a higher position has left for good. */
+    /** An upper bound for the positions of the messages that were removed. */
     public long newestRemoved() {
         return storage.newestRemoved();
     }
@@ -214,9 +218,9 @@ public final class MessageQueue {
     }
 
     /**
-     * Fetches one message, whatever consumers there are.
+     * Fetches one message, regardless of any consumers.
      *
-     * @param noAck it counts as acknowledged with this; else it stays until it is settled
+     * @param noAck whether the message counts as acknowledged at once; otherwise it stays until it is settled
      * @return null if none is ready; {@link #awaitsLoad} tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
@@ -278,12 +282,12 @@ public final class MessageQueue {
         retries.forget(entry);
     }
 
-    /** What operators see of its keys, and do to them. */
+    /** The operations that operators apply to the queue's keys. */
     public KeyControl keys() {
         return new KeyControl(ready, unacked, deliveries, retries, overdue, storage.log());
     }
 
-    /** Looks for consumers that hang or defeat ordering. Called periodically. */
+    /** Looks for consumers that hang, or whose settings defeat ordering. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
         overdue.review(nowMillis);
         statistics.reviewConsumers(nowMillis);
@@ -318,7 +322,7 @@ public final class MessageQueue {
 
     // Consumers.
 
-    /** What {@link #add} would answer now; for callers that must say so before the first delivery. */
+    /** Returns what {@link #add} would return now, for callers that must answer before the first delivery. */
     public ConsumeOutcome check(QueueConsumer consumer) {
         if (isClosed) {
             return ConsumeOutcome.QUEUE_DELETED;
@@ -367,14 +371,17 @@ public final class MessageQueue {
     }
 
     private void consumersLeft(long nowMillis) {
-        deliveries.deliverReady(nowMillis); // To a single active consumer's successor.
+        deliveries.deliverReady(nowMillis); // A single active consumer's successor may get messages now.
         lease.renew(nowMillis);
         if (consumers.count() == 0 && settings.autoDelete()) {
             output.unused(UnusedReason.LAST_CONSUMER_GONE);
         }
     }
 
-    /** The connection has written so much of what was delivered to the consumer, in bytes of the messages' footprints. */
+    /**
+     * Reports that the connection has written this many bytes of the consumer's deliveries, measured as message
+     * footprints.
+     */
     public void written(QueueConsumer consumer, int bytes, long nowMillis) {
         consumer.written(bytes);
         deliveryMemory.recount(consumer);
@@ -497,7 +504,7 @@ public final class MessageQueue {
         unacked.clear();
     }
 
-    /** The queue was declared again: it is in use. */
+    /** The queue was declared again, which restarts its {@code x-expires}. */
     public void touch(long nowMillis) {
         lease.renew(nowMillis);
     }
@@ -507,7 +514,7 @@ public final class MessageQueue {
         return consumers.count() == 0 && !isClosed && (reason != UnusedReason.EXPIRED || lease.hasExpired());
     }
 
-    /** Does what is due. To be called at {@link #nextDeadline}, or later. */
+    /** Runs the work that is due. Call it at {@link #nextDeadline} or later. */
     public void tick(long nowMillis) {
         retries.release(nowMillis);
         ready.resume();
@@ -524,7 +531,7 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** When {@link #tick} has something to do; {@link Long#MAX_VALUE}: never. Any call may change it. */
+    /** The next time at which {@link #tick} has work, or {@link Long#MAX_VALUE}. Any call may change it. */
     public long nextDeadline() {
         return Math.min(
                 Math.min(Math.min(lease.endMillis(), window.nextDeadline()), consumers.awaitedUntilMillis()),
@@ -534,8 +541,8 @@ public final class MessageQueue {
     // The log.
 
     /**
-     * Takes over what the log has from before this queue began. Nothing may be published until {@code then} runs, which
-     * is at once unless state records must be read.
+     * Takes over the messages that the log had before this queue started. Nothing may be published until {@code then}
+     * runs, which is at once unless state records must be read.
      */
     public void recover(LogListener.Recovered recovered, long nowMillis, Runnable then) {
         new QueueRecovery(storage, ready, feed, retries, deadLetters, window, output)
@@ -590,17 +597,23 @@ public final class MessageQueue {
         return ready.noteSeen(unacked.count() > 0, nextPosition());
     }
 
-    /** Whether, since the last call, messages came back, or died and are kept: only now can these be paged out. */
+    /**
+     * Whether messages were requeued, or were dead-lettered and kept, since the last call. They could not be paged out
+     * before.
+     */
     public boolean takeMayPageOut() {
         return storage.takeMayPageOut();
     }
 
-    /** Through which its node bounds the memory of its unsettled deliveries. */
+    /** The interface through which the node limits the memory of unsettled deliveries. */
     public DeliveryMemory deliveryMemory() {
         return deliveryMemory;
     }
 
-    /** Pages out the end of the queue, until about so much is in memory. Has no effect if the log cannot load. */
+    /**
+     * Pages out the end of the queue until about {@code keepBytes} are in memory. It has no effect if the log cannot
+     * load.
+     */
     public void pageOut(long keepBytes) {
         if (storage.log().loads() && !isClosed) {
             forwarding.paging.pageOut(keepBytes);
@@ -633,7 +646,7 @@ public final class MessageQueue {
         return deadLetters.isLoading();
     }
 
-    // Its state.
+    // Settings and statistics.
 
     public QueueSettings settings() {
         return settings;
@@ -662,7 +675,7 @@ public final class MessageQueue {
         return statistics;
     }
 
-    /** Any thread; the values may be a moment old. */
+    /** The statistics. Any thread may call it, and the values may be slightly stale. */
     public QueueFigures figures() {
         return statistics.figures();
     }

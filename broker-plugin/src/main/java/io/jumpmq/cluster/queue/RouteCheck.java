@@ -22,7 +22,7 @@ import java.util.Set;
  * of the same key could pass, if the ring changed back.
  */
 final class RouteCheck {
-    /** A round has ended long before so many later ones are refused. */
+    /** A round has ended long before this many later ones are refused. */
     private static final int MAX_REFUSED_ROUNDS = 16_384;
 
     private final Broker broker;
@@ -33,7 +33,7 @@ final class RouteCheck {
         this.broker = broker;
     }
 
-    /** @param id of the queue's site */
+    /** @param id the id of the queue's site */
     boolean refuses(long id, QueuePort queue, Publication publication) {
         RouteVersion stamp = publication.route();
         if (stamp.round() == RouteVersion.NO_ROUND) {
@@ -50,7 +50,7 @@ final class RouteCheck {
         return isRefused;
     }
 
-    /** A queue that is gone gives its own answer. */
+    /** A deleted queue gives its own answer. */
     private boolean isStale(long id, String name, Message message, long routedAt) {
         for (VirtualHost vhost : broker.catalog().vhosts()) {
             QueueRecord queue = vhost.queue(name);

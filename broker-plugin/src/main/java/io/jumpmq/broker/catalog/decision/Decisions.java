@@ -28,8 +28,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What comes of each command, by the state of the catalog alone: no clock, no chance, no order but one that every node has. So
- * all nodes that have applied the same changes decide alike. Changes nothing.
+ * Turns each command into changes. It reads only the catalog, never a clock or a random number, and iterates in an
+ * order that is the same everywhere. So all nodes that have applied the same changes decide alike. It changes no state.
  */
 public final class Decisions implements Command.Visitor<List<Change>> {
     private final Catalog catalog;
@@ -51,10 +51,10 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     /**
-     * Decides a command: the changes it takes, none when all is as wanted already. Whatever {@link Catalog#apply}, or the log, could
-     * refuse is refused here.
+     * Returns the changes for a command; none if the catalog is already in the wanted state. Anything that {@link
+     * Catalog#apply} or the log could refuse is refused here.
      *
-     * @throws AmqpException when it is refused
+     * @throws AmqpException if the command is refused
      */
     public static List<Change> decide(Catalog catalog, Command command) {
         if (command instanceof Command.OfReplicas) {
@@ -70,7 +70,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return catalog.requireVhost(command.vhost());
     }
 
-    // What is in virtual hosts.
+    // Exchanges, queues and bindings.
 
     @Override
     public List<Change> declareExchange(Command.DeclareExchange command) {
@@ -430,7 +430,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return changes;
     }
 
-    // Users, and what is kept for everybody.
+    // Users and global parameters.
 
     @Override
     public List<Change> putUser(Command.PutUser command) {

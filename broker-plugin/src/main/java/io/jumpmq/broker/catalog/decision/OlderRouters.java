@@ -21,7 +21,9 @@ public final class OlderRouters {
 
     private OlderRouters() {}
 
-    /** Whether such a router must get a snapshot without this record instead. A snapshot lists drains one by one. */
+    /**
+     * Whether such a router must get a snapshot without this record instead. A snapshot lists ring waits one by one.
+     */
     public static boolean omits(Change change) {
         return change instanceof Change.WaitsBegun
                 || change instanceof Change.WaitsEnded
@@ -49,7 +51,8 @@ public final class OlderRouters {
             return unsupportedIn(Decisions.decide(catalog, command))
                     .filter(feature -> unsupportedIn(catalog.snapshot()).isEmpty());
         } catch (AmqpException e) {
-            return Optional.empty(); // The cluster's decision reports it, unless an earlier command removes the cause.
+            return Optional
+                    .empty(); // The cluster's decision reports the error, unless an earlier command removes the cause.
         }
     }
 

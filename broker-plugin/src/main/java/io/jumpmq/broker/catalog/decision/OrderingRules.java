@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 public final class OrderingRules {
     private OrderingRules() {}
 
-    /** Before a command enters the cluster's log: an older member would ignore the argument, and not read the rest. */
+    /**
+     * Checks a command before it enters the cluster's log. An older member would ignore the argument, and could not
+     * read the policy keys.
+     */
     public static void requireProposable(Command command, Catalog catalog) {
         RetirementRules.requireProposable(command, catalog.cluster());
         if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS) && needsOrdering(command, catalog)) {
@@ -44,7 +47,10 @@ public final class OrderingRules {
                 || (command instanceof Command.SetPolicy set && hasKeys(set.policy()));
     }
 
-    /** A node that was alone so far may have ordered rings although its cluster's catalog version is still low. */
+    /**
+     * Refuses an older node if ordered rings exist. A formerly standalone node may have them although its catalog
+     * version is still low.
+     */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ORDERED_RINGS
                 && catalog.vhosts().stream().anyMatch(OrderingRules::usesOrdering)) {

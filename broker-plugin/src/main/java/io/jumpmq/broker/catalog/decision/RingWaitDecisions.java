@@ -29,9 +29,12 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which {@linkplain RingWait drains} of a virtual host begin and end as a result of a command's other changes. */
+/**
+ * Decides which {@linkplain RingWait ring waits} of a virtual host begin and end as a result of a command's other
+ * changes.
+ */
 final class RingWaitDecisions {
-    /** While a queue has so many drains, its ordered rings accept only removals. */
+    /** While a queue has this many unfinished waits, its ordered rings accept only removals. */
     static final int MAX_DRAINS_PER_QUEUE = 1_000;
 
     private record Losing(long id, String name) {}
@@ -46,7 +49,7 @@ final class RingWaitDecisions {
 
     private final Set<Change> ended = new HashSet<>();
 
-    /** By queue id, the epoch up to which all of its drains end. */
+    /** By queue id, the epoch up to which all of its waits end. */
     private final Map<Long, Long> endedUpTo = new HashMap<>();
 
     private final List<RingWait> begun = new ArrayList<>();
@@ -57,7 +60,7 @@ final class RingWaitDecisions {
         this.ringWaits = vhost.ringWaits();
     }
 
-    /** A command's changes, followed by those that they cause here. */
+    /** Returns a command's changes, followed by the changes of waits that they cause. */
     static List<Change> complete(Catalog catalog, List<Change> changes) {
         if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS)) {
             return changes;
@@ -128,8 +131,8 @@ final class RingWaitDecisions {
     }
 
     /**
-     * A bind takes keys from every queue of its ring, and one change stands for all of these drains. A queue that also gains
-     * keys is left out, because it must get its epoch only after all drains of that epoch.
+     * A bind takes keys from every queue of its ring, and one change stands for all of these waits. A queue that also
+     * gains keys is left out, because it must get its epoch only after all waits of that epoch.
      */
     private void addGrouped(List<Change> changes) {
         Set<Long> gaining = new HashSet<>();
@@ -176,7 +179,10 @@ final class RingWaitDecisions {
         });
     }
 
-    /** @param member null for an empty ring, whose keys come from the queues that left it last and still drain */
+    /**
+     * @param member null for an empty ring, whose keys come from the queues that left it last and still have unsettled
+     *     messages
+     */
     private List<Losing> previousOwners(String exchange, @Nullable RingMember member) {
         if (member == null) {
             return ringWaits.of(exchange).stream()
@@ -208,7 +214,7 @@ final class RingWaitDecisions {
         }
     }
 
-    /** A deleted queue has no leader to report, and is drained once it waits for no earlier drain. */
+    /** A deleted queue has no leader that could report. Its wait ends as soon as no earlier wait holds that queue. */
     private void endThoseOfDeletedQueues(List<Change> changes) {
         Stream<RingWait> earlier = ringWaits.losingQueues().stream()
                 .filter(id -> ringWaits.queue(id) == null || deleted.contains(id))

@@ -19,30 +19,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that make one catalog another one. What both have is not touched: its queues keep their messages, their consumers and
- * their places. The order of bindings comes out the same, too, for later decisions follow it.
+ * Computes the changes that turn one catalog into another. Objects that both have are not touched, so their queues keep
+ * their messages, consumers and placement. The order of bindings is reproduced too, because later decisions depend on
+ * it.
  */
 public final class CatalogDifference {
-    /** By its bytes: equal ones are one and the same change. */
+    /** The current catalog's changes by their encoding, which identifies them. */
     private final Map<ByteBuffer, Change> now = new LinkedHashMap<>();
 
     private final Map<ByteBuffer, Change> then = new LinkedHashMap<>();
     private final Set<List<Object>> keysNow = new HashSet<>();
     private final Set<List<Object>> keysThen = new HashSet<>();
 
-    /** Exchanges and queues that go, or are replaced by others of their names. */
+    /** Exchanges and queues that are deleted, or replaced by others of the same name. */
     private final Set<List<Object>> replaced = new HashSet<>();
 
     private final Set<Change> keptBindings = new HashSet<>();
 
-    /** Exchanges whose bindings differ, so that their rings have to be put right after that. */
+    /** Exchanges whose bindings differ, so that their rings must be restored afterwards. */
     private final Set<List<Object>> rebound = new HashSet<>();
 
     /**
-     * The changes that turn a catalog into another one. What both have is not touched.
+     * Returns the changes that turn a catalog into another one.
      *
-     * @param other the changes that lead to it, such as a {@linkplain Catalog#snapshot snapshot}
-     * @throws InapplicableException when they lead nowhere
+     * @param other the changes that create the other catalog, such as a {@linkplain Catalog#snapshot snapshot}
+     * @throws InapplicableException if those changes cannot be applied
      */
     public static List<Change> between(Catalog catalog, List<Change> other) {
         Catalog wanted = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
@@ -53,10 +54,10 @@ public final class CatalogDifference {
     }
 
     /**
-     * Between two snapshots.
+     * Compares two snapshots.
      *
-     * @param now how things stand
-     * @param then how they are to be
+     * @param now the current state
+     * @param then the wanted state
      */
     private CatalogDifference(List<Change> now, List<Change> then) {
         now.forEach(change -> this.now.put(ByteBuffer.wrap(ChangeCodec.encode(change)), change));
@@ -71,7 +72,7 @@ public final class CatalogDifference {
         keepBindings();
     }
 
-    /** The changes, in an order in which they can be made. */
+    /** Returns the changes in an order in which they can be applied. */
     List<Change> changes() {
         List<Change> changes = new ArrayList<>();
         List<Map.Entry<ByteBuffer, Change>> lastFirst = new ArrayList<>(now.entrySet());
@@ -112,9 +113,7 @@ public final class CatalogDifference {
         return change instanceof Change.ExchangeDeclared || change instanceof Change.QueueDeclared;
     }
 
-    // Bindings.
-
-    /** Of each exchange as many as can stay in their order, and be followed by the others. */
+    /** Keeps as many bindings of each exchange as are already in the wanted order. The others are added after them. */
     private void keepBindings() {
         Map<List<Object>, List<Change.BindingAdded>> before = bySource(now);
         Map<List<Object>, List<Change.BindingAdded>> after = bySource(then);
@@ -161,7 +160,7 @@ public final class CatalogDifference {
         return bySource;
     }
 
-    // What changes are about.
+    // The keys that identify the objects of changes.
 
     private static List<Object> exchange(String vhost, String name) {
         return destination(vhost, DestinationKind.EXCHANGE, name);
@@ -171,7 +170,9 @@ public final class CatalogDifference {
         return List.of(kind, vhost, name);
     }
 
-    /** What a change of a snapshot is about: of two with the same, the later one counts. */
+    /**
+     * Identifies the object that a snapshot's change describes. Of two changes with the same key, the later one wins.
+     */
     private static List<Object> key(Change change) {
         if (change instanceof Change.ExchangeDeclared one) {
             return exchange(one.vhost(), one.name());
@@ -212,10 +213,10 @@ public final class CatalogDifference {
         } else if (change instanceof Change.ConnectionEvicted one) {
             return List.of("eviction", one.connection());
         }
-        return List.of(change.getClass()); // Nothing that could go by itself.
+        return List.of(change.getClass()); // The catalog has at most one of these, and never removes it separately.
     }
 
-    /** Null: it goes with something else, or is replaced. */
+    /** Returns the change that removes an object; null if it is removed with its parent, or is replaced. */
     private static @Nullable Change undo(Change change) {
         if (change instanceof Change.BindingAdded one) {
             return new Change.BindingRemoved(

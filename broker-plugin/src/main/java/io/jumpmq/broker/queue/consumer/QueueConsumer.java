@@ -28,7 +28,7 @@ public final class QueueConsumer {
     private final int priority;
     private final MemberOptions options;
 
-    /** What its queue counts as not yet written to it. */
+    /** The bytes of its deliveries that the connection has not yet written, as last counted. */
     private int unwrittenBytes;
 
     private boolean isThrottled;
@@ -42,10 +42,13 @@ public final class QueueConsumer {
     /** Delivered and not yet acknowledged or returned. */
     private int unacknowledged;
 
-    /** What may still be sent before the connection has written some; below 0 after a message larger than the rest. */
+    /**
+     * The bytes that may still be sent before the connection reports a write. It is negative after a message that was
+     * larger than the rest of the window.
+     */
     private int windowBytes = QueuePort.WINDOW_BYTES;
 
-    /** How many messages it may still be delivered, if it {@linkplain #needsCredit needs} credit for each. */
+    /** The remaining credit in messages, if it {@linkplain #needsCredit needs} credit. */
     private int credit;
 
     /** Whether the queue has asked its channel for credit, and received none since. */
@@ -66,7 +69,7 @@ public final class QueueConsumer {
 
     private boolean isHeldBack;
 
-    /** A consumer that no queue knows yet. */
+    /** Creates a consumer that belongs to no queue yet. */
     public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
         this.endpoint = endpoint;
         this.tag = terms.tag();
@@ -123,7 +126,7 @@ public final class QueueConsumer {
         return standsBy;
     }
 
-    /** How many messages it has that it did not acknowledge yet. On the queue's loop. */
+    /** The number of its unacknowledged deliveries. Call it on the queue's loop. */
     public int unacknowledged() {
         return unacknowledged;
     }
@@ -238,7 +241,7 @@ public final class QueueConsumer {
         return unwrittenBytes - before;
     }
 
-    /** A throttled consumer has no room, whatever its prefetch limit. */
+    /** A throttled consumer gets no message, whatever its prefetch limit. */
     public void setThrottled(boolean on) {
         isThrottled = on;
     }
@@ -248,7 +251,10 @@ public final class QueueConsumer {
         isPaused = on;
     }
 
-    /** Whether it has room for a message; if it has to ask for credit, then its turn is the time to ask. */
+    /**
+     * Whether it has capacity for a message. A consumer that lacks only credit counts, because it asks for credit when
+     * its turn comes.
+     */
     public boolean hasRoom() {
         return windowBytes > 0
                 && !wantsCredit

@@ -15,7 +15,10 @@ public final class SingleActiveDispatcher implements Dispatcher {
 
     private @Nullable QueueConsumer active;
 
-    /** Outranks the active consumer, and takes over when that has settled everything. So two never work at once, and order holds. */
+    /**
+     * A consumer that outranks the active one, and takes over when that has settled everything. So two never work at
+     * once, and order holds.
+     */
     private @Nullable QueueConsumer challenger;
 
     public SingleActiveDispatcher(boolean allowsTakeover) {
@@ -53,7 +56,7 @@ public final class SingleActiveDispatcher implements Dispatcher {
 
     @Override
     public void served(QueueConsumer consumer) {
-        // It stays active.
+        // The active consumer stays active.
     }
 
     @Override

@@ -17,19 +17,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that a queue has handed out and waits for, by position and attempt. A hash table without chains: to find one
- * takes the same few steps however many there are, and none costs an object.
+ * A queue's unsettled deliveries, by position and attempt. It is an open-addressing hash table, so a lookup takes
+ * constant time and an entry needs no extra object.
  */
 public final class UnackedMessages {
     private static final int MIN_PLACES = 8;
 
-    /** As many places as this are kept when it gets empty. */
+    /** An emptied table keeps up to this many slots. */
     private static final int MAX_SPARE_PLACES = 4096;
 
-    /** 2^64 divided by the golden ratio: neighbours, and every hundredth, end up far apart. */
+    /** 2^64 divided by the golden ratio, which spreads consecutive and evenly spaced positions. */
     private static final long SPREAD = 0x9e3779b97f4a7c15L;
 
-    /** At most half of the places are taken, so that a search ends soon. */
+    /** At most half of the slots are used, so that searches stay short. */
     private @Nullable QueueEntry[] entries = new QueueEntry[MIN_PLACES];
 
     private int[] attempts = new int[MIN_PLACES];
@@ -45,7 +45,7 @@ public final class UnackedMessages {
         return count;
     }
 
-    /** Size of their bodies. */
+    /** The size of the messages' bodies. */
     public long bytes() {
         return bytes;
     }
@@ -64,7 +64,7 @@ public final class UnackedMessages {
         unwrittenBytes += change;
     }
 
-    /** All memory that they take. */
+    /** All memory that the messages take. */
     public long footprint() {
         return (long) count * Message.OVERHEAD_BYTES + headerBytes + bytes - releasedBytes + unwrittenBytes();
     }
@@ -82,7 +82,7 @@ public final class UnackedMessages {
         headerBytes += sign * entry.headerBytes();
     }
 
-    /** Keeps a message, which is not among them. Returns the number of this attempt. */
+    /** Adds a message that is not yet in the table. Returns the number of this attempt. */
     int add(QueueEntry entry) {
         return add(entry, null);
     }
@@ -98,7 +98,7 @@ public final class UnackedMessages {
         return lastAttempt;
     }
 
-    /** A message; null: it is not there, or was handed out once more since that attempt. */
+    /** Returns a message; null if it is absent, or was delivered again since that attempt. */
     public @Nullable QueueEntry get(long position, int attempt) {
         int at = find(position);
         return attempts[at] == attempt ? entries[at] : null;
@@ -110,7 +110,7 @@ public final class UnackedMessages {
         return entries[at] == null ? 0 : attempts[at];
     }
 
-    /** Takes a message out; null as with {@link #get}. */
+    /** Removes and returns a message; null as for {@link #get}. */
     @Nullable QueueEntry take(long position, int attempt) {
         int at = find(position);
         QueueEntry entry = entries[at];
@@ -125,7 +125,7 @@ public final class UnackedMessages {
         return entry;
     }
 
-    /** Its place, or an empty one. */
+    /** Returns the slot of a position, or the empty slot where it belongs. */
     private int find(long position) {
         int at = place(position);
         QueueEntry entry = entries[at];
@@ -141,7 +141,7 @@ public final class UnackedMessages {
         return Arrays.stream(entries).filter(Objects::nonNull);
     }
 
-    /** As they were handed out, in no order. */
+    /** The messages as deliveries, in no order. */
     public List<Delivery> deliveries() {
         return entries()
                 .map(entry -> entry.delivery(attempts[find(entry.position())]))
@@ -155,7 +155,7 @@ public final class UnackedMessages {
         }
     }
 
-    /** In the order of their positions. */
+    /** The deliveries of a holder, in the order of their positions. */
     List<Delivery> heldBy(DeliveryHolder holder) {
         return IntStream.range(0, holders.length)
                 .filter(at -> holders[at] == holder)
@@ -188,7 +188,7 @@ public final class UnackedMessages {
         holders[at] = holder;
     }
 
-    /** Empties a place, and moves up those behind it that a search would not reach any more. */
+    /** Empties a slot, and moves up the later entries that a search would otherwise no longer reach. */
     private void free(int place) {
         int gap = place;
         int at = next(gap);

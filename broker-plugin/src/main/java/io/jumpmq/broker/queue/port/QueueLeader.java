@@ -36,10 +36,13 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** Answers with what is left in the queue, once the removal of all other messages is safe. From any loop. */
     void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
 
-    /** Any thread. */
+    /** Any thread may call it. */
     KeyOperations keys();
 
-    /** At most how many unsettled messages precede the barrier of a drain's epoch. Any thread; a moment old. */
+    /**
+     * An upper bound for the unsettled messages before the barrier of a ring wait's epoch. Any thread may call it, and
+     * the result may be slightly stale.
+     */
     long messagesBefore(long epoch);
 
     /** Whether it blocks publishers, because an ordered ring's wait holds more than its length limit. Any thread. */
