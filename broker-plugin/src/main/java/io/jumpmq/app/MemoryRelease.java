@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns to the system the memory that the start or a burst has left. The heap shrinks only after a collection of
- * all of it, which a quiet node never needs, and the C library keeps what the JIT compilers have freed. The collection
- * waits for a lull. If it would stop the node, it is skipped while much of the heap is in use.
+ * Returns to the system the memory that is left over from the start or from a burst. The heap shrinks only after a
+ * collection of the whole heap, which a quiet node never needs, and the C library keeps what the JIT compilers have
+ * freed. That collection waits for a lull in the load. If it would pause the node, it is skipped while much of the heap
+ * is in use.
  *
  * <p>G1 lets garbage fill half of its large initial heap before it marks the old generation. This class therefore also
  * starts a concurrent collection, under any load, whenever the old generation has doubled.
@@ -48,10 +49,10 @@ final class MemoryRelease {
     /** G1 notices a new interval for periodic collections within a second. */
     private static final long COMPACTION_LOOK_MILLIS = 1_500;
 
-    /** A smaller change of the old generation does not show a compaction, or load. */
+    /** A smaller change of the old generation indicates neither compaction nor load. */
     private static final long NOTABLE_BYTES = 2 << 20;
 
-    /** G1 reports its usage in whole regions, so only this many still looks in a row show that a node is idle. */
+    /** G1 reports its usage in whole regions, so a node counts as idle only after this many checks at a standstill. */
     static final int IDLE_LOOKS = 6;
 
     /** The node is at a standstill if it allocates less than this between two checks. */
@@ -88,12 +89,12 @@ final class MemoryRelease {
     private long most;
 
     /**
-     * The heap at one look.
+     * The heap at one check.
      *
-     * @param collections since the start
-     * @param oldBytes what is used in the old generation
-     * @param bytes what is committed
-     * @param heldBytes what messages take of it
+     * @param collections the number of collections since the start
+     * @param oldBytes the used size of the old generation
+     * @param bytes the committed size of the heap
+     * @param heldBytes the memory that messages use
      */
     record Heap(long collections, long usedBytes, long oldBytes, long bytes, long heldBytes) {
         static Heap now(LongSupplier heldBytes) {
@@ -146,7 +147,7 @@ final class MemoryRelease {
                     trimNativeHeap();
                     settled(Heap.now(heldBytes));
                     if (!isCompact) {
-                        settledOldBytes = 0; // It tries again when the node is idle.
+                        settledOldBytes = 0; // Causes another attempt when the node is idle.
                     }
                 } else if (hasDoubled(heap)) {
                     // A heap that shrank now would grow again at once, and move the young generation to new pages.
@@ -160,8 +161,8 @@ final class MemoryRelease {
     }
 
     /**
-     * Leaves the heap a little free space. With none, the next clients would wait for another collection of all of it.
-     * Returns false if new load has interrupted the compaction.
+     * Shrinks the heap, but leaves a little free space. With none, the next clients would wait for another collection
+     * of the whole heap. Returns false if new load has interrupted the compaction.
      */
     private boolean shrinkHeap(LongSupplier heldBytes) throws InterruptedException {
         collect(FREE_PERCENT_AT_REST, FREE_PERCENT_AT_REST);
@@ -230,7 +231,7 @@ final class MemoryRelease {
         boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
         last = heap;
         stillLooks = isStill ? Math.min(stillLooks + 1, IDLE_LOOKS) : 0;
-        // G1 also commits memory that it never uses, and that takes none of the machine's.
+        // G1 also commits memory that it never touches, which uses no physical memory.
         mostUsedBytes = Math.max(mostUsedBytes, heap.usedBytes);
         boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && mostUsedBytes >= settledBytes && lulls > 0;
         boolean hasPromoted = isConcurrent
@@ -248,7 +249,7 @@ final class MemoryRelease {
         return isConcurrent && heap.oldBytes >= 2 * leastOldBytes + PROMOTED_BYTES;
     }
 
-    /** An explicit collection has ended. */
+    /** Records the heap's state after an explicit collection. */
     void collected(Heap heap) {
         leastOldBytes = heap.oldBytes;
     }

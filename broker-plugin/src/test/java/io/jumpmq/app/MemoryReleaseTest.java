@@ -82,7 +82,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void whatAnImportPromotedIsCompactedOnceWhenTheNodeIsIdle() {
+    void theOldGenerationIsCompactedOnceWhenTheNodeIsIdleAfterAnImport() {
         MemoryRelease release = new MemoryRelease(true);
         for (int look = 0; look < MemoryRelease.IDLE_LOOKS; look++) {
             assertFalse(release.isDue(withOld(50, 400)));
