@@ -3,7 +3,9 @@ package io.jumpmq.broker.queue.delivery;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's consumers: which may join, and when deliveries pause. Its {@link Dispatcher} chooses among them. */
@@ -19,7 +21,7 @@ public final class Consumers {
     private final Dispatcher dispatcher;
 
     /** In the order in which they came. */
-    private final List<QueueConsumer> all = new ArrayList<>();
+    private final Set<QueueConsumer> all = new LinkedHashSet<>(0);
 
     /**
      * Consumers that have left while they held messages which come back: surely if their channel has closed, probably
