@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 final class ImportReport {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.definitions");
 
-    /** The log names this many imported elements of a section; it names all skipped ones. */
+    /** The most elements that one log line names. */
     private static final int MAX_LOGGED_NAMES = 20;
 
     /**
@@ -90,16 +90,25 @@ final class ImportReport {
     }
 
     void log() {
-        imported.values()
-                .forEach(items -> LOG.info(
-                        "Imported {}{}",
-                        items.stream()
-                                .limit(MAX_LOGGED_NAMES)
-                                .map(Item::description)
-                                .collect(Collectors.joining(", ")),
-                        items.size() > MAX_LOGGED_NAMES ? " and " + (items.size() - MAX_LOGGED_NAMES) + " more" : ""));
-        skipped.forEach(remark -> LOG.warn("Not imported: {}: {}", remark.item.description, remark.reason));
-        warnings.forEach(remark -> LOG.warn("Not fully in effect: {}: {}", remark.item.description, remark.reason));
+        imported.values().forEach(items -> LOG.info("Imported {}", firstNames(items)));
+        log("Not imported: {}: {}", skipped);
+        log("Not fully in effect: {}: {}", warnings);
         LOG.info("Definitions: {}", summary());
+    }
+
+    /** Writes one line for each reason, since thousands of elements may share it. The debug level names the rest. */
+    private static void log(String format, List<Remark> remarks) {
+        Map<String, List<Item>> byReason = remarks.stream()
+                .collect(Collectors.groupingBy(
+                        Remark::reason, LinkedHashMap::new, Collectors.mapping(Remark::item, Collectors.toList())));
+        byReason.forEach((reason, items) -> {
+            LOG.warn(format, firstNames(items), reason);
+            items.stream().skip(MAX_LOGGED_NAMES).forEach(item -> LOG.debug(format, item.description, reason));
+        });
+    }
+
+    private static String firstNames(List<Item> items) {
+        return items.stream().limit(MAX_LOGGED_NAMES).map(Item::description).collect(Collectors.joining(", "))
+                + (items.size() > MAX_LOGGED_NAMES ? " and " + (items.size() - MAX_LOGGED_NAMES) + " more" : "");
     }
 }

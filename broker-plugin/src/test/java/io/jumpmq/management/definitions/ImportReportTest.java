@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -15,6 +16,8 @@ import io.jumpmq.management.Api;
 import io.jumpmq.text.Saved;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -126,6 +129,23 @@ class ImportReportTest {
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsAll(
                         SKIPPED.stream().map(line -> "Not imported: " + line).toList());
+    }
+
+    @Test
+    void elementsThatAreSkippedForOneReasonShareALogLine() {
+        String streams = IntStream.range(0, 25)
+                .mapToObj(number -> "{\"name\": \"s" + number + "\", \"vhost\": \"/\", \"type\": \"stream\"}")
+                .collect(Collectors.joining(", ", "{\"queues\": [", "]}"));
+
+        assertThat(api.post("definitions", streams).expect(200).json().path("skipped"))
+                .hasSize(25);
+        assertThat(log.list)
+                .filteredOn(event -> event.getLevel().equals(Level.WARN))
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .singleElement()
+                .asString()
+                .startsWith("Not imported: queue 's0' in vhost '/', queue 's1'")
+                .endsWith(" and 5 more: streams are not supported");
     }
 
     @Test
