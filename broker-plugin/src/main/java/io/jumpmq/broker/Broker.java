@@ -218,6 +218,7 @@ public final class Broker {
         @Override
         public void applied(Change change) {
             listeners.forEach(listener -> listener.applied(change));
+            queues.abandoned().applied(change);
             if (change instanceof Change.MemberRemoved) {
                 queues.placement().forgetDeparted();
             }

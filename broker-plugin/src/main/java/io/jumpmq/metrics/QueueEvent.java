@@ -1,6 +1,7 @@
 package io.jumpmq.metrics;
 
 import io.jumpmq.ring.Assignment;
+import org.jspecify.annotations.Nullable;
 
 /** An event that a queue reports for the log. */
 public sealed interface QueueEvent {
@@ -72,6 +73,13 @@ public sealed interface QueueEvent {
      * @param exchange the exchange and its virtual host, in words
      */
     record Retrying(String exchange, String destination) implements QueueEvent {}
+
+    /**
+     * The queue has had no consumer for a ring's {@code x-retire-after}.
+     *
+     * @param refusal why it cannot retire; null if it does
+     */
+    record Abandoned(String exchange, long millis, @Nullable String refusal) implements QueueEvent {}
 
     /** The queue's leader begins or continues to move its messages, of which so many are left. */
     record Retiring(String exchange, long messages) implements QueueEvent {}

@@ -2,7 +2,10 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,13 +23,17 @@ class RetirementClusterTest extends ReplicationScenario {
     private int published;
 
     private void start() throws IOException {
+        start(Map.of());
+    }
+
+    private void start(Map<String, Object> ofB) throws IOException {
         cluster.start(3, node -> {});
         stable = cluster.nodes().get(0);
         leader = cluster.nodes().get(1);
         homeOfB = cluster.nodes().get(2);
         cluster.command(stable, RingCommands.declareRing(stable.broker(), 0));
         cluster.command(leader, RingCommands.declareQueue(leader.broker(), "a", Map.of()));
-        cluster.command(homeOfB, RingCommands.declareQueue(homeOfB.broker(), "b", Map.of()));
+        cluster.command(homeOfB, RingCommands.declareQueue(homeOfB.broker(), "b", ofB));
         cluster.command(stable, RingCommands.setWeights(List.of("a", "b"), queue -> queue.equals("a") ? 10_000 : 1));
         publisher = connect(stable.broker());
         publish(20);
@@ -70,6 +77,33 @@ class RetirementClusterTest extends ReplicationScenario {
         assertThat(publisher.confirmed).hasSize(published);
         faults.start(homeOfB);
         assertEndsInOrder();
+    }
+
+    @Test
+    void itEndsAlthoughThePublisherIsFasterThanTheMove() throws IOException {
+        start(Map.of("x-max-length", 1_000_000, "x-overflow", "reject-publish")); // One message per round trip.
+        cluster.brokers.network().faults(new SimulatedNetwork.Faults(10, 0, 0));
+        cluster.command(stable, RingCommands.retire("a"));
+        String padding = " ".repeat(30_000);
+        cluster.await("the retirement has ended", 20_000, () -> {
+            publisher.listen();
+            for (int i = 0; i < 3 && !publisher.mustWait(); i++) {
+                publisher.publish("key", published++ + padding);
+            }
+            return retirements().isEmpty();
+        });
+    }
+
+    @Test
+    void aConsumerOnAnotherNodeLetsAnAbandonedQueueRetire() throws IOException {
+        start();
+        Policy policy = Policy.of("p", "", Policy.Target.EXCHANGES, 0, Map.of("retire-after", 1_000), false);
+        cluster.command(stable, new Command.SetPolicy(SimulatedNode.VHOST, policy));
+        run(5_000);
+        assertThat(leader.broker().vhost().queue("a").port().figures().ready()).isEqualTo(published);
+        RingClient consumer = connect(stable.broker()).consume("b", 0);
+        run(6_000);
+        assertThat(consumer.held()).containsExactlyElementsOf(publisher.confirmed.values());
     }
 
     @Test

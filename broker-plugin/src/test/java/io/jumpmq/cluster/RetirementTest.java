@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.LostOrder;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.Retirement;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.plugin.Destination;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.metrics.QueueEvent;
@@ -291,19 +294,64 @@ class RetirementTest extends SimulatedRing {
                 .containsExactly(LostOrder.Cause.MOVED);
     }
 
+    private List<String> members() {
+        return Rings.require(node.vhost(), RING).bindingKeys().keySet().stream().map(Destination::name).toList();
+    }
+
+    @Test
+    void aQueueWithoutConsumersRetiresByItselfUntilItIsBoundAgain() throws IOException {
+        start(Map.of("x-retire-after", 5_000), Map.of(), Map.of());
+        publish(100);
+        RingClient ofB = consume("b");
+        run(4_000);
+        consume("a").close();
+        run(4_500);
+        assertThat(members()).containsExactly("a", "b");
+        run(6_000);
+        assertThat(members()).containsExactly("b");
+        assertThat(Rings.require(node.vhost(), RING).history().get(0).user()).isEqualTo("x-retire-after");
+        assertThat(events(QueueEvent.Abandoned.class)).containsExactly(new QueueEvent.Abandoned(RING, 5_000, null));
+        bind("a");
+        run(4_000);
+        assertThat(members()).containsExactly("b", "a");
+        ofB.close();
+        assertAllInOrder("b");
+    }
+
+    @Test
+    void anOutageOfAllConsumersRetiresNoQueue() throws IOException {
+        start();
+        Map<String, Object> definition = Map.of("retire-after", 5_000);
+        command(new Command.SetPolicy(VHOST, Policy.of("p", RING, Policy.Target.EXCHANGES, 0, definition, false)));
+        run(20_000);
+        consume("b");
+        run(4_000);
+        assertThat(members()).containsExactly("a", "b");
+        run(3_000);
+        assertThat(members()).containsExactly("b");
+    }
+
+    @Test
+    void aQueueThatCannotRetireIsReportedOnceAndDelaysNoOther() throws IOException {
+        start(Map.of("x-retire-after", 1_000), Map.of(), Map.of());
+        bind("c");
+        bindToFanout("a");
+        consume("b");
+        run(8_000);
+        assertThat(members()).containsExactly("a", "b");
+        assertThat(events(QueueEvent.Abandoned.class)).filteredOn(event -> event.refusal() != null).hasSize(1);
+    }
+
     @Test
     void theLastQueueAndAQueueWithOtherBindingsCannotRetire() throws IOException {
         start();
         assertRefused(RingCommands.retire("a", "b"), "no queue would be left");
-        command(new Command.Bind(
-                VHOST,
-                "amq.fanout",
-                DestinationKind.QUEUE,
-                "a",
-                "",
-                FieldTable.EMPTY,
-                node.broker().operator()));
+        bindToFanout("a");
         assertRefused(RingCommands.retire("a"), "also bound to exchange 'amq.fanout'");
+    }
+
+    private void bindToFanout(String queue) {
+        command(new Command.Bind(VHOST, "amq.fanout", DestinationKind.QUEUE, queue, "", FieldTable.EMPTY, node.broker().operator()));
     }
 
     private void assertRefused(Command command, String reason) {

@@ -87,7 +87,7 @@ public record EffectivePolicy(
      * delays are lower bounds.
      */
     static long tighter(String key, long a, long b) {
-        long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || key.equals(RingOrdering.TIMEOUT) ? 1 : 0;
+        long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || RingSettings.KEYS.contains(key) ? 1 : 0;
         boolean isFloor = key.equals(GroupSize.POLICY_KEY) || QueueOption.of(key) == QueueOption.RETRY_MIN;
         return a < lowest || b < lowest || isFloor ? Math.max(a, b) : Math.min(a, b);
     }

@@ -29,6 +29,7 @@ public final class ExchangeRecord implements Destination {
     private volatile EffectivePolicy policy = EffectivePolicy.NONE;
     private volatile @Nullable String alternate;
     private volatile @Nullable RingOrdering ordering;
+    private volatile long retireAfterMillis;
     private volatile @Nullable QueueRecord holdingQueue;
 
     /** The bindings that have this exchange as their source. Only the catalog's loop uses them. */
@@ -52,6 +53,8 @@ public final class ExchangeRecord implements Destination {
     void adopt(EffectivePolicy newPolicy) {
         policy = newPolicy;
         ordering = hasRing() ? RingOrdering.of(declared.arguments(), newPolicy) : null;
+        Object retireAfter = hasRing() ? RingSettings.setting(RingSettings.RETIRE_AFTER, declared.arguments(), newPolicy) : null;
+        retireAfterMillis = retireAfter instanceof Long millis ? millis : 0;
         String argument = declared.arguments().text("alternate-exchange");
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;
     }
@@ -150,6 +153,11 @@ public final class ExchangeRecord implements Destination {
     /** Null unless it has a ring whose changes keep each key in order. */
     public @Nullable RingOrdering ordering() {
         return ordering;
+    }
+
+    /** See {@link RingSettings#RETIRE_AFTER}. */
+    public long retireAfterMillis() {
+        return retireAfterMillis;
     }
 
     public Router router() {

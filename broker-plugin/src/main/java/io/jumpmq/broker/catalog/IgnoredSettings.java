@@ -81,8 +81,8 @@ public final class IgnoredSettings {
         List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
         ignored.addAll(ofArguments(
                 exchange.arguments(),
-                name -> exchange.hasRing() && RingOrdering.ARGUMENTS.contains(name)
-                        ? RingOrdering.whyIgnored(
+                name -> exchange.hasRing() && RingSettings.ARGUMENTS.contains(name)
+                        ? RingSettings.whyIgnored(
                                 withoutPrefix(name), exchange.arguments().get(name), exchange)
                         : null));
         EffectivePolicy effective = exchange.policy();
@@ -90,8 +90,8 @@ public final class IgnoredSettings {
             Policy policy = source(key, effective);
             if (key.equals(ALTERNATE)) {
                 add(ignored, key, policy, overridden(value, exchange.arguments(), key));
-            } else if (RingOrdering.KEYS.contains(key)) {
-                add(ignored, key, policy, RingOrdering.whyIgnored(key, value, exchange));
+            } else if (RingSettings.KEYS.contains(key)) {
+                add(ignored, key, policy, RingSettings.whyIgnored(key, value, exchange));
             } else if (policy.target() == Policy.Target.EXCHANGES || key.startsWith("federation-")) {
                 add(ignored, key, policy, inPolicy(key, Policy.Target.EXCHANGES));
             }
@@ -119,7 +119,7 @@ public final class IgnoredSettings {
         }
         if (routingType.equals(ConsistentHashExchange.NAME)) {
             known.addAll(ConsistentHashExchange.ARGUMENTS);
-            known.addAll(RingOrdering.ARGUMENTS);
+            known.addAll(RingSettings.ARGUMENTS);
         }
         return ofArguments(arguments, name -> BUILT_IN_TYPES.contains(routingType) ? unsupported(name, known) : null);
     }
@@ -166,7 +166,7 @@ public final class IgnoredSettings {
         if (Policy.keysWithoutEffect().contains(key)) {
             return unsupported(key, Set.of());
         }
-        boolean isForExchanges = key.equals(ALTERNATE) || RingOrdering.KEYS.contains(key);
+        boolean isForExchanges = key.equals(ALTERNATE) || RingSettings.KEYS.contains(key);
         return switch (target) {
             case ALL -> null;
             case STREAMS -> "streams are not supported";

@@ -138,7 +138,7 @@ public record Policy(
                     MIN_VALUES.keySet(),
                     TEXTS.keySet(),
                     QueueOption.KEYS,
-                    RingOrdering.KEYS,
+                    RingSettings.KEYS,
                     Set.of(GroupSize.POLICY_KEY))
             .flatMap(Collection::stream)
             .collect(Collectors.toUnmodifiableSet());
@@ -192,7 +192,7 @@ public record Policy(
         unknown.removeIf(key -> MIN_VALUES.containsKey(key)
                 || IGNORED.contains(key)
                 || QueueOption.KEYS.contains(key)
-                || RingOrdering.KEYS.contains(key)
+                || RingSettings.KEYS.contains(key)
                 || key.equals("overflow")
                 || key.equals(GroupSize.POLICY_KEY)
                 || key.equals(PlacementTag.POLICY_KEY)
@@ -239,10 +239,10 @@ public record Policy(
                 throw invalid("invalid " + key + ": " + option.whyInvalid(value));
             }
             return parsed;
-        } else if (RingOrdering.KEYS.contains(key)) {
-            Object parsed = RingOrdering.parse(key, value);
+        } else if (RingSettings.KEYS.contains(key)) {
+            Object parsed = RingSettings.parse(key, value);
             if (parsed == null) {
-                throw invalid("invalid " + key + ": " + RingOrdering.expected(key) + ", got " + value);
+                throw invalid("invalid " + key + ": " + RingSettings.expected(key) + ", got " + value);
             }
             return parsed;
         } else if (key.equals(DELIVERY_LIMIT) && value != null) {

@@ -184,7 +184,9 @@ public final class RetirementRules {
 
     /** Before a command enters the cluster's log: an older member could not read it. */
     public static void requireProposable(Command command, ClusterRecord cluster) {
-        if (command instanceof Command.OfRetirement && !cluster.allKnow(VERSION)) {
+        boolean isNew = command instanceof Command.OfRetirement
+                || (command instanceof Command.SetPolicy set && isNamedIn(set.policy()));
+        if (isNew && !cluster.allKnow(VERSION)) {
             throw new AmqpException(
                     ReplyCode.PRECONDITION_FAILED,
                     "retiring a queue is not supported by all nodes of the cluster: finish the upgrade first");
@@ -195,7 +197,12 @@ public final class RetirementRules {
     public static boolean excludes(int catalogVersion, Catalog catalog) {
         return catalogVersion < VERSION
                 && catalog.vhosts().stream()
-                        .anyMatch(vhost -> !vhost.retirements().isEmpty());
+                        .anyMatch(vhost -> !vhost.retirements().isEmpty() || vhost.policies().stream().anyMatch(RetirementRules::isNamedIn));
+    }
+
+    /** Whether a policy has the key {@code retire-after}. */
+    public static boolean isNamedIn(Policy policy) {
+        return policy.definition().containsKey(RingSettings.RETIRE_AFTER);
     }
 
     private static AmqpException refused(ExchangeRecord exchange, String reason) {

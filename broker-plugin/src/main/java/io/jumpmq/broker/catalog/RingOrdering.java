@@ -1,10 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.value.FieldTable;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,77 +11,11 @@ import org.jspecify.annotations.Nullable;
 public record RingOrdering(long timeoutMillis) {
     public static final RingOrdering DEFAULT = new RingOrdering(30_000);
 
-    static final String ORDERED = "ordered";
-    static final String TIMEOUT = "ordered-timeout";
-
-    /** The policy keys; the arguments have the prefix {@code x-}. */
-    public static final List<String> KEYS = List.of(ORDERED, TIMEOUT);
-
-    static final List<String> ARGUMENTS =
-            KEYS.stream().map(RingOrdering::argument).toList();
-
-    /** Null if the ring is not ordered. An argument overrides the policy, unless it is invalid. */
+    /** Null if the ring is not ordered. */
     public static @Nullable RingOrdering of(FieldTable arguments, EffectivePolicy policy) {
-        if (!Boolean.TRUE.equals(setting(ORDERED, arguments, policy))) {
+        if (!Boolean.TRUE.equals(RingSettings.setting(RingSettings.ORDERED, arguments, policy))) {
             return null;
         }
-        return setting(TIMEOUT, arguments, policy) instanceof Long millis ? new RingOrdering(millis) : DEFAULT;
-    }
-
-    private static @Nullable Object setting(String key, FieldTable arguments, EffectivePolicy policy) {
-        Object argument = read(key, arguments);
-        return argument == null ? policy.definition().get(key) : argument;
-    }
-
-    public static String argument(String key) {
-        return "x-" + key;
-    }
-
-    /** The value of a key's argument; null if it is absent or invalid. */
-    public static @Nullable Object read(String key, FieldTable arguments) {
-        return parse(key, arguments.get(argument(key)));
-    }
-
-    /** A {@link Boolean} or a {@link Long}, also from text; null if the value is invalid. */
-    static @Nullable Object parse(String key, @Nullable Object given) {
-        Object value = TextValues.parse(String.valueOf(given));
-        boolean isValid = key.equals(ORDERED)
-                ? value instanceof Boolean
-                : value instanceof Long millis && millis >= 0 && millis <= Integer.MAX_VALUE;
-        return isValid ? value : null;
-    }
-
-    /** The arguments with an invalid value, each with the reason. */
-    public static Map<String, String> faults(FieldTable arguments) {
-        Map<String, String> faults = new LinkedHashMap<>();
-        KEYS.stream()
-                .filter(key -> arguments.has(argument(key)) && read(key, arguments) == null)
-                .forEach(key -> faults.put(argument(key), expected(key)));
-        return faults;
-    }
-
-    /** Describes a key's valid values. */
-    public static String expected(String key) {
-        return key.equals(ORDERED) ? "expected true or false" : "expected 0 to " + Integer.MAX_VALUE + " milliseconds";
-    }
-
-    /** Why the value of an argument or of a policy key does not take effect; null if it does. */
-    static @Nullable String whyIgnored(String key, @Nullable Object given, ExchangeRecord exchange) {
-        Object value = parse(key, given);
-        if (!(exchange.router() instanceof ConsistentHashRouter router)) {
-            return "it applies only to consistent-hash exchanges";
-        } else if (value == null) {
-            return expected(key);
-        } else if (!value.equals(setting(key, exchange.arguments(), exchange.policy()))) {
-            return "the argument " + argument(key) + " overrides it";
-        } else if (key.equals(TIMEOUT)) {
-            return exchange.ordering() == null ? "the ring is not ordered (x-ordered)" : null;
-        }
-        boolean hasExchanges = exchange.ordering() != null
-                && router.state().weights().keySet().stream()
-                        .anyMatch(member -> !member.destination().isQueue());
-        return hasExchanges
-                ? "exchanges are bound to the ring, and their keys are not kept in order; bind only queues"
-                : null;
+        return RingSettings.setting(RingSettings.TIMEOUT, arguments, policy) instanceof Long millis ? new RingOrdering(millis) : DEFAULT;
     }
 }

@@ -39,6 +39,11 @@ final class LocalConsumers {
         return lastNumber.incrementAndGet();
     }
 
+    /** Changes with each new consumer. Any thread. */
+    long subscriptions() {
+        return lastNumber.get();
+    }
+
     void subscribe(long number, LocalConsumer consumer) {
         ConsumeOutcome outcome = deletion.isOpen() ? core.check(consumer.consumer()) : whyClosed();
         consumer.subscribed(outcome); // The subscriber must get this answer before its first delivery.

@@ -574,6 +574,11 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
+    public long subscriptions() {
+        return consumers.subscriptions();
+    }
+
+    @Override
     public OptionalLong pausedKeys() {
         boolean wasServing = isServing;
         long count = core.keys().figures().pausedKeys();

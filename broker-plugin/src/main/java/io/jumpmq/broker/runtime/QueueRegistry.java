@@ -39,6 +39,7 @@ public final class QueueRegistry {
     private final BarrierRounds rounds;
     private final DrainProbes probes;
     private final PauseWarnings pauses;
+    private final AbandonedQueues abandoned;
 
     /** The queues that run here, by their ids. */
     private final Map<Long, RunningQueue> local = new ConcurrentHashMap<>();
@@ -76,6 +77,7 @@ public final class QueueRegistry {
         this.rounds = new BarrierRounds(context);
         // A dormant broker has only the catalog's loop, and no queue that could wait.
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
+        this.abandoned = new AbandonedQueues(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.pauses = new PauseWarnings(context);
         placement.attach(context);
     }
@@ -114,6 +116,10 @@ public final class QueueRegistry {
     /** A ring is about to change. */
     public void ringChanging(VirtualHost vhost, ExchangeRecord ring) {
         pauses.changing(vhost, ring);
+    }
+
+    public AbandonedQueues abandoned() {
+        return abandoned;
     }
 
     public PauseWarnings pauses() {
@@ -194,6 +200,11 @@ public final class QueueRegistry {
 
     public QueueActivity activity() {
         return activity;
+    }
+
+    /** Null unless the queue runs on this node. */
+    @Nullable RunningQueue running(QueueRecord queue) {
+        return local.get(queue.site().id());
     }
 
     /** Whether a queue runs on this node. */

@@ -46,6 +46,9 @@ public interface RunningQueue extends QueueLeader {
     /** See {@link QueueRegistry#reviewConsumers}. Returns whether it needs the next review even if it stays idle. */
     boolean reviewConsumers();
 
+    /** Changes whenever a consumer subscribes. */
+    long subscriptions();
+
     /** See {@link QueueRegistry#pausedKeys}. */
     OptionalLong pausedKeys();
 

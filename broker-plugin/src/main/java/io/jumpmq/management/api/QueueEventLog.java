@@ -80,6 +80,14 @@ public final class QueueEventLog {
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",
                     retrying.exchange(),
                     retrying.destination());
+        } else if (event instanceof QueueEvent.Abandoned abandoned) {
+            SERVER.warn(
+                    "{} has had no consumer for {} ms (x-retire-after), {}",
+                    queue,
+                    abandoned.millis(),
+                    abandoned.refusal() == null
+                            ? "so it leaves the ring of exchange '" + abandoned.exchange() + "'. Bind it to return it"
+                            : "but it stays on the ring: " + abandoned.refusal());
         } else if (event instanceof QueueEvent.Retiring retiring) {
             SERVER.info(
                     "{} is retiring from exchange '{}': moving {} messages to their keys' new queues",

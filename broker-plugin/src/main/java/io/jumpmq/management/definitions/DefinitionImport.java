@@ -15,7 +15,7 @@ import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueOption;
-import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -461,7 +461,7 @@ final class DefinitionImport {
         }
         FieldTable arguments = element.arguments();
         if (routingType.equals(ConsistentHashExchange.NAME)) {
-            arguments = withoutInvalid(element, arguments, RingOrdering.faults(arguments));
+            arguments = withoutInvalid(element, arguments, RingSettings.faults(arguments));
         }
         warn(element, IgnoredSettings.ofExchange(type, routingType, arguments));
         element.add(new Command.DeclareExchange(

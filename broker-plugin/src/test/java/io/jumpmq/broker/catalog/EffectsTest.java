@@ -253,7 +253,7 @@ class EffectsTest {
     void everyPolicyKeyIsListed() {
         Set<String> listed = new TreeSet<>(policyKeys().keySet());
         listed.addAll(OTHER_KEYS.keySet());
-        listed.addAll(RingOrdering.KEYS); // See RingOrderingTest.
+        listed.addAll(RingSettings.KEYS); // See RingOrderingTest.
         assertThat(listed).isEqualTo(Policy.keys());
         assertThat(Policy.keysWithoutEffect()).doesNotContainAnyElementsOf(Policy.keys());
     }

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ElasticType;
+import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.value.AmqpException;
 import java.util.List;
@@ -59,6 +60,8 @@ public final class OlderRouters {
     private static @Nullable String unsupported(Change change) {
         if (change instanceof Change.QueueDeclared queue) {
             return ElasticType.isNamedIn(queue.arguments()) ? "the queue type elastic" : null;
+        } else if (change instanceof Change.PolicySet set && RetirementRules.isNamedIn(set.policy())) {
+            return "a policy with the key retire-after";
         } else if (change instanceof Change.PolicySet set) {
             return OptionUpgrade.isAuto(set.policy()) ? "a policy with the balance auto" : null;
         } else if (change instanceof Change.MemberWeightsSet set) {

@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.RingMember;
@@ -70,7 +71,7 @@ public final class OrderingRules {
     }
 
     private static boolean hasKeys(Policy policy) {
-        return !Collections.disjoint(policy.definition().keySet(), RingOrdering.KEYS);
+        return !Collections.disjoint(policy.definition().keySet(), RingSettings.KEYS);
     }
 
     /** A new ring needs valid arguments. A declaration of an existing one may omit them, but not change them. */
@@ -82,17 +83,18 @@ public final class OrderingRules {
         if (!isRing || !cluster.allKnow(ClusterRecord.ORDERED_RINGS)) {
             return;
         }
-        for (String key : RingOrdering.KEYS) {
-            String name = RingOrdering.argument(key);
-            if (!arguments.has(name)) {
+        for (String key : RingSettings.KEYS) {
+            String name = RingSettings.argument(key);
+            // An older member ignores x-retire-after, and must decide alike.
+            if (!arguments.has(name) || (key.equals(RingSettings.RETIRE_AFTER) && !cluster.allKnow(RetirementRules.VERSION))) {
                 continue;
             }
-            Object value = RingOrdering.read(key, arguments);
+            Object value = RingSettings.read(key, arguments);
             if (existing == null && value == null) {
                 throw refused("invalid arg '" + name + "' for exchange '" + declare.name() + "' in vhost '"
-                        + declare.vhost() + "': " + RingOrdering.expected(key));
+                        + declare.vhost() + "': " + RingSettings.expected(key));
             } else if (existing != null
-                    && (value == null || !value.equals(RingOrdering.read(key, existing.arguments())))) {
+                    && (value == null || !value.equals(RingSettings.read(key, existing.arguments())))) {
                 Inequivalence.require(arguments, existing.arguments(), List.of(name), existing);
             }
         }
