@@ -52,6 +52,17 @@ local_shovel() {
     shovel '"dest-queue": "b", "src-protocol": "local", "dest-protocol": "local"'
 }
 
+# RabbitMQ cannot retire a queue. Its users unbind it, and shovel the backlog into the ring.
+retirement() {
+    if [ "$turn" = "$ours" ]; then
+        api POST rings/%2F/ring/retirements '{"queues": ["a"]}' >/dev/null
+        await_empty rings/%2F/ring/retirements
+    else
+        api DELETE bindings/%2F/e/ring/q/a/1
+        shovel '"dest-exchange": "ring"'
+    fi
+}
+
 # measure ROUND FUNCTION
 measure() {
     local before spent left
@@ -86,7 +97,7 @@ await_clients $ours
 
 order=("$ours" "$theirs")
 for round in $(seq 0 "${ROUNDS:-3}"); do
-    for workload in default_shovel local_shovel; do
+    for workload in default_shovel local_shovel retirement; do
         for turn in "${order[@]}"; do measure "$round" "$workload"; done
     done
     order=("${order[1]}" "${order[0]}")
@@ -94,3 +105,4 @@ done
 printf '| CPU per message | RabbitMQ %s, µs | JumpMQ, µs | Ratio |\n|---|---|---|---|\n' "$version"
 row 'Shovel' default_shovel
 row 'Shovel with the protocol local' local_shovel
+row 'Retirement, beside a shovel into the ring' retirement

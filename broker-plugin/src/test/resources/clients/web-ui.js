@@ -182,6 +182,29 @@ const scenarios = {
     await window.close();
   },
 
+  async retirement(browser) {
+    await declareRing('orders', {q1: 1, q2: 1});
+    const {destination} = await locate('orders', 'key');
+    await api('POST', ['exchanges', '/', 'orders', 'publish'], {properties: {}, routing_key: 'key', payload: '', payload_encoding: 'string'});
+    const other = destination === 'q1' ? 'q2' : 'q1';
+    await api('PUT', ['policies', '/', 'full'], {pattern: other, definition: {'max-length': 0, overflow: 'reject-publish'}});
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await window.visit('rings', '/', 'orders');
+
+    await page.getByRole('button', {name: `Retire ${destination}`}).click();
+    await page.getByText("before that key's newer messages").waitFor();
+    await page.getByRole('button', {name: 'Retire', exact: true}).click();
+    await page.getByText(`queue '${other}' is full`).waitFor();
+    await page.screenshot({path: path.join(shots, 'retirement.png'), fullPage: true});
+    await page.getByRole('button', {name: `Stop ${destination}`}).click();
+    await page.getByRole('button', {name: 'Stop', exact: true}).click();
+    await page.getByRole('table', {name: 'Change history'}).getByText('ended before its backlog had moved').waitFor();
+    await window.close();
+  },
+
   async ring(browser) {
     const window = await Window.open(browser);
     const {page} = window;

@@ -112,6 +112,11 @@ class WebUiIT {
     }
 
     @Test
+    void retiresAQueue() throws Exception {
+        play("retirement");
+    }
+
+    @Test
     void showsTheQueuesAndKeysThatAreDownWithANode() throws Exception {
         List<JumpMq> nodes = EmbeddedCluster.start(
                 3,

@@ -10,10 +10,10 @@ import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.Rings;
-import io.jumpmq.plugin.Destination;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.metrics.QueueEvent;
+import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -295,7 +295,9 @@ class RetirementTest extends SimulatedRing {
     }
 
     private List<String> members() {
-        return Rings.require(node.vhost(), RING).bindingKeys().keySet().stream().map(Destination::name).toList();
+        return Rings.require(node.vhost(), RING).bindingKeys().keySet().stream()
+                .map(Destination::name)
+                .toList();
     }
 
     @Test
@@ -339,7 +341,9 @@ class RetirementTest extends SimulatedRing {
         consume("b");
         run(8_000);
         assertThat(members()).containsExactly("a", "b");
-        assertThat(events(QueueEvent.Abandoned.class)).filteredOn(event -> event.refusal() != null).hasSize(1);
+        assertThat(events(QueueEvent.Abandoned.class))
+                .filteredOn(event -> event.refusal() != null)
+                .hasSize(1);
     }
 
     @Test
@@ -351,7 +355,14 @@ class RetirementTest extends SimulatedRing {
     }
 
     private void bindToFanout(String queue) {
-        command(new Command.Bind(VHOST, "amq.fanout", DestinationKind.QUEUE, queue, "", FieldTable.EMPTY, node.broker().operator()));
+        command(new Command.Bind(
+                VHOST,
+                "amq.fanout",
+                DestinationKind.QUEUE,
+                queue,
+                "",
+                FieldTable.EMPTY,
+                node.broker().operator()));
     }
 
     private void assertRefused(Command command, String reason) {

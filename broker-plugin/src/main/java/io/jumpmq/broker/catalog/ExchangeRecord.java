@@ -53,7 +53,8 @@ public final class ExchangeRecord implements Destination {
     void adopt(EffectivePolicy newPolicy) {
         policy = newPolicy;
         ordering = hasRing() ? RingOrdering.of(declared.arguments(), newPolicy) : null;
-        Object retireAfter = hasRing() ? RingSettings.setting(RingSettings.RETIRE_AFTER, declared.arguments(), newPolicy) : null;
+        Object retireAfter =
+                hasRing() ? RingSettings.setting(RingSettings.RETIRE_AFTER, declared.arguments(), newPolicy) : null;
         retireAfterMillis = retireAfter instanceof Long millis ? millis : 0;
         String argument = declared.arguments().text("alternate-exchange");
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;

@@ -197,7 +197,8 @@ public final class RetirementRules {
     public static boolean excludes(int catalogVersion, Catalog catalog) {
         return catalogVersion < VERSION
                 && catalog.vhosts().stream()
-                        .anyMatch(vhost -> !vhost.retirements().isEmpty() || vhost.policies().stream().anyMatch(RetirementRules::isNamedIn));
+                        .anyMatch(vhost -> !vhost.retirements().isEmpty()
+                                || vhost.policies().stream().anyMatch(RetirementRules::isNamedIn));
     }
 
     /** Whether a policy has the key {@code retire-after}. */

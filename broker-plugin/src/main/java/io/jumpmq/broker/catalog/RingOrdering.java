@@ -16,6 +16,8 @@ public record RingOrdering(long timeoutMillis) {
         if (!Boolean.TRUE.equals(RingSettings.setting(RingSettings.ORDERED, arguments, policy))) {
             return null;
         }
-        return RingSettings.setting(RingSettings.TIMEOUT, arguments, policy) instanceof Long millis ? new RingOrdering(millis) : DEFAULT;
+        return RingSettings.setting(RingSettings.TIMEOUT, arguments, policy) instanceof Long millis
+                ? new RingOrdering(millis)
+                : DEFAULT;
     }
 }

@@ -120,7 +120,11 @@ public final class AbandonedQueues {
                 } else if (leader != null && !queue.isExclusive()) {
                     Absence known = absences.get(queue);
                     long subscriptions = leader.subscriptions();
-                    found.put(queue, known != null && known.subscriptions == subscriptions ? known : new Absence(subscriptions, loop.nowMillis()));
+                    found.put(
+                            queue,
+                            known != null && known.subscriptions == subscriptions
+                                    ? known
+                                    : new Absence(subscriptions, loop.nowMillis()));
                 }
             }
             QueueRecord servedElsewhere = served;
@@ -152,12 +156,14 @@ public final class AbandonedQueues {
 
         /** Asks the queue that last had a consumer, and the next few others. */
         private void probe(@Nullable QueueRecord last) {
-            List<QueueRecord> remote =
-                    members.stream().filter(queue -> !context.queues().runs(queue)).toList();
+            List<QueueRecord> remote = members.stream()
+                    .filter(queue -> !context.queues().runs(queue))
+                    .toList();
             Stream<QueueRecord> next = Stream.generate(() -> remote.get(Math.floorMod(nextProbe++, remote.size())))
                     .limit(Math.min(MAX_PROBES, remote.size()));
-            Stream.concat(Stream.ofNullable(last), next).distinct().forEach(queue -> queue.port()
-                    .statNow(loop, reply -> {
+            Stream.concat(Stream.ofNullable(last), next)
+                    .distinct()
+                    .forEach(queue -> queue.port().statNow(loop, reply -> {
                         if (reply instanceof QueueReply.Answered<QueueStat> stat
                                 && stat.value().consumers() > 0) {
                             served = queue;

@@ -12,6 +12,7 @@ import { KeyTester, ringLocation } from "./ring-keys.js";
 import { lostOrderBanner, lostOrderNote, waitsCard } from "./ring-order.js";
 import { movesPausedKeys, pausesBanner } from "./ring-pauses.js";
 import { ChangePlan } from "./ring-plan.js";
+import { retirementsCard } from "./ring-retirements.js";
 import { WeightEditor } from "./ring-weights.js";
 import { exchangeHref, href } from "./routes.js";
 
@@ -159,6 +160,7 @@ export function ringPage(view) {
     const judged = h("div");
     const nodes = h("div");
     const replicas = h("div");
+    const retirements = h("div");
     const hot = h("div");
     const history = h("div");
 
@@ -218,6 +220,7 @@ export function ringPage(view) {
             card("Weights and shares", editor.element),
             plan.element,
         ),
+        retirements,
         h(
             "div",
             { class: "columns" },
@@ -238,6 +241,7 @@ export function ringPage(view) {
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
         patch(banners, ringBanners(ring), ignoredNotes(ring), ringReplicaBanner(ring), lostOrderBanner(ring), pausesBanner(ring), waitsCard(view, ring));
         patch(replicas, ringReplicasCard(vhost, ring));
+        patch(retirements, retirementsCard(view, ring));
         editor.show(ring);
         draw();
         patch(

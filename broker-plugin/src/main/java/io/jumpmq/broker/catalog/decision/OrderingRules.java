@@ -86,7 +86,8 @@ public final class OrderingRules {
         for (String key : RingSettings.KEYS) {
             String name = RingSettings.argument(key);
             // An older member ignores x-retire-after, and must decide alike.
-            if (!arguments.has(name) || (key.equals(RingSettings.RETIRE_AFTER) && !cluster.allKnow(RetirementRules.VERSION))) {
+            if (!arguments.has(name)
+                    || (key.equals(RingSettings.RETIRE_AFTER) && !cluster.allKnow(RetirementRules.VERSION))) {
                 continue;
             }
             Object value = RingSettings.read(key, arguments);

@@ -1,0 +1,76 @@
+// Retires a ring's queues with their backlogs, and shows the progress.
+
+import { h } from "./dom.js";
+import { count, percent } from "./format.js";
+import { attempt, badge, card, confirm, notice, table } from "./parts.js";
+import { href } from "./routes.js";
+
+const pathOf = ring => ["rings", ring.vhost, ring.exchange];
+
+async function retire(view, ring, queue) {
+    const preview = await view.send("POST", [...pathOf(ring), "preview"], { body: { weights: { [queue]: 0 } } });
+    const otherShare = preview.flows.filter(flow => flow.from !== queue).reduce((sum, flow) => sum + flow.share, 0);
+    const order = ring.ordered
+        ? "The ring is ordered, so they keep their order too."
+        : "The ring is not ordered, so their newer messages may overtake their older ones.";
+    const sure = await confirm({
+        title: `Retire ${queue}?`,
+        told: [
+            h("p", null, "The queue leaves the ring, and each of its messages moves to its key's new queue, before that key's newer messages."),
+            otherShare > 0 && h("p", null, `Another ${percent(otherShare)} of all keys move between the remaining queues. ${order}`),
+        ],
+        button: "Retire",
+    });
+    if (sure) {
+        await view.send("POST", [...pathOf(ring), "retirements"], { body: { queues: [queue], if_epoch: ring.epoch } });
+        notice(`${queue} is retiring.`);
+        await view.refresh();
+    }
+}
+
+async function cancel(view, ring, queue) {
+    const sure = await confirm({
+        title: `Stop retiring ${queue}?`,
+        told: [h("p", null, "It stays off the ring, and newer messages of its keys overtake those that it still has.")],
+        button: "Stop",
+    });
+    if (sure) {
+        await view.send("DELETE", [...pathOf(ring), "retirements", queue]);
+        await view.refresh();
+    }
+}
+
+function button(label, queue, action) {
+    return h("button", { type: "button", "aria-label": `${label} ${queue}`, onclick: () => attempt(action) }, `${label}…`);
+}
+
+/** The card with the retiring queues and those without consumers, or null if there are none. */
+export function retirementsCard(view, ring) {
+    const abandoned = ring.destinations
+        .filter(one => one.destination_type === "queue" && one.consumers === 0 && ring.destinations.length > 1)
+        .map(one => ({ queue: one.destination, messages: one.messages, isBound: true }));
+    const rows = [...ring.retirements, ...abandoned];
+    if (rows.length === 0) {
+        return null;
+    }
+    const state = row => {
+        if (row.isBound) {
+            return "no consumers";
+        }
+        return row.obstacle === null ? badge("moving", "change") : [badge("waiting", "bad"), " ", row.obstacle];
+    };
+    const columns = [
+        { title: "Queue", cell: row => h("a", { href: href("queues", ring.vhost, row.queue) }, row.queue) },
+        { title: "State", cell: state },
+        { title: "Messages", numeric: true, cell: row => count(row.messages) },
+        { title: "Moved", numeric: true, cell: row => (row.isBound ? "" : count(row.moved)) },
+        {
+            title: "Actions",
+            cell: row =>
+                row.isBound
+                    ? button("Retire", row.queue, () => retire(view, ring, row.queue))
+                    : button("Stop", row.queue, () => cancel(view, ring, row.queue)),
+        },
+    ];
+    return card("Retire queues", table({ caption: "Queues that are retiring or have no consumers", columns, rows, key: row => row.queue }));
+}
