@@ -374,6 +374,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
+    /** The lane to the leader has closed, and has lost the requests that were in flight on it. */
+    void leaderDisconnected() {
+        requests.laneLost();
+    }
+
     private void handSoon() {
         if (!handing) {
             handing = true;
@@ -402,7 +407,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         } else if (leader.equals(self.node())) {
             return accepted::addAll;
         }
-        return peers.isConnected(leader) ? due -> inGroups(due, group -> peers.send(leader, group)) : null;
+        return peers.isWritable(leader) ? due -> inGroups(due, group -> peers.send(leader, group)) : null;
     }
 
     private static void inGroups(List<byte[]> all, Consumer<List<byte[]>> each) {

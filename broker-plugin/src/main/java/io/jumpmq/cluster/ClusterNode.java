@@ -334,6 +334,7 @@ public final class ClusterNode {
             NodeId leader = log.leader();
             if (engine != null && leader != null && !peers.isConnected(leader)) {
                 engine.leaderDisconnected();
+                log.leaderDisconnected();
             }
         }
 

@@ -115,6 +115,11 @@ final class OwnRequests {
         hand(waiting.tailMap(from, false).values(), nowMillis, leader);
     }
 
+    /** The lane to the leader has closed, so the next {@link #hand} sends all requests, however large they are. */
+    void laneLost() {
+        handedNumber = 0;
+    }
+
     /** Sends the requests again that may have been lost. */
     void repeat(long nowMillis, Consumer<List<byte[]>> leader) {
         List<Waiting> late = waiting.values().stream()

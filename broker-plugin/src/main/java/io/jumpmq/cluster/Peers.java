@@ -153,10 +153,20 @@ final class Peers {
         send(to, out);
     }
 
+    /** Whether there is a lane to a node, and it is below its limit of unsent bytes. */
+    boolean isWritable(NodeId node) {
+        Lane lane = lane(node);
+        return lane != null && lane.isWritable();
+    }
+
+    /** Sends requests even on a busy lane, because a large one is repeated only after minutes. Check {@link #isWritable} first. */
     void send(NodeId to, List<byte[]> requests) {
-        ByteBuf out = Fragments.newMessage().writeByte(REQUESTS);
-        Wire.writeList(out, requests, Wire::writeBytes);
-        send(to, out);
+        Lane lane = lane(to);
+        if (lane != null) {
+            ByteBuf out = Fragments.newMessage().writeByte(REQUESTS);
+            Wire.writeList(out, requests, Wire::writeBytes);
+            Fragments.send(lane, out);
+        }
     }
 
     void send(NodeId to, Status status) {

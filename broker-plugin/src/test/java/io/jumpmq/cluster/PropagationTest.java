@@ -150,6 +150,27 @@ class PropagationTest {
     }
 
     @Test
+    void aLargeRequestThatItsLaneHasLostIsSentAgainAtOnce() {
+        FieldTable large = FieldTable.of(Map.of("note", "x".repeat(1_000_000)));
+        cluster.network().cut(follower.place(), leader.place());
+        CompletableFuture<?> answer = administer(follower, "large", large);
+        cluster.run(100);
+        cluster.links().reset(follower.place(), leader.place());
+        cluster.network().heal(follower.place(), leader.place());
+
+        assertThat(millisUntil(answer)).isLessThan(2_000);
+    }
+
+    @Test
+    void largeRequestsDoNotDisplaceEachOtherOnALane() {
+        FieldTable large = FieldTable.of(Map.of("note", "x".repeat(2_000_000)));
+        CompletableFuture<?> both =
+                CompletableFuture.allOf(administer(follower, "one", large), administer(follower, "two", large));
+
+        assertThat(millisUntil(both)).isLessThan(2_000);
+    }
+
+    @Test
     void awaitSelfDoesNotWaitForOtherNodes() {
         stallThird();
         assertThat(millisUntil(administer(follower, "q", FieldTable.of(Map.of("x-await", "self")))))
