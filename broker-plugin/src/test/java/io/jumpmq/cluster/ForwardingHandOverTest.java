@@ -8,18 +8,18 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
-import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -110,9 +110,14 @@ class ForwardingHandOverTest {
                         from, 0, page -> stored.addAll(page.orThrow(dead).messages())),
                 loop);
         cluster.run(100);
-        List<QueueReply<Optional<PublishOutcome>>> replies = new ArrayList<>();
-        Receiver<Stored> transfer = one ->
-                leader.transfer(loop, one, one.message(), queue(first, "a").port(), replies::add);
+        List<Set<Long>> replies = new ArrayList<>();
+        Receiver<Stored> transfer = one -> leader.redrive(
+                loop,
+                new Redrive(
+                        queue(first, "a").port(),
+                        false,
+                        List.of(new Redrive.Letter(one, one.message(), ByteBuffer.allocate(0)))),
+                reply -> replies.add(reply.orThrow(dead).returned()));
 
         third.broker().stallDisk(4_500);
         loop.submit(transfer, stored.get(0));
@@ -124,9 +129,7 @@ class ForwardingHandOverTest {
         loop.submit(transfer, stored.get(1));
         cluster.run(4_000);
 
-        assertThat(replies)
-                .containsExactly(
-                        new QueueReply.NotLeader<>(), new QueueReply.Answered<>(Optional.of(PublishOutcome.ACCEPTED)));
+        assertThat(replies).containsExactly(Set.of(), Set.of(stored.get(0).position()));
         assertThat(queue(second, "dead").leaderNode().node()).isEqualTo(second.id());
         assertThat(queue(second, "dead").port().figures().ready()).isOne();
         assertThat(queue(third, "a").port().figures().ready()).isOne();

@@ -4,7 +4,6 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
-import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Answer;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
@@ -133,25 +132,6 @@ final class Forwarder {
         if (--unanswered == 0) {
             onAllAnswered.run();
         }
-    }
-
-    /** Sends a message that an operator moves. The answer comes in a call of its own. */
-    void transfer(QueuePort target, Message message, Receiver<PublishOutcome> answer) {
-        unanswered++;
-        Receiver<PublishOutcome> finish = outcome -> {
-            answer.receive(outcome);
-            countAnswer();
-        };
-        target.publish(
-                loop,
-                new Publication(
-                        message,
-                        0,
-                        0,
-                        /* retriesRefusal= */ true,
-                        1,
-                        loop,
-                        (sent, outcome) -> loop.send(loop, finish, outcome)));
     }
 
     /** Runs an action as soon as no message is in flight. */

@@ -21,9 +21,8 @@ import io.jumpmq.broker.queue.port.Fetched;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.NumberedPublish;
 import io.jumpmq.broker.queue.port.Publication;
-import io.jumpmq.broker.queue.port.PublishOutcome;
-import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -41,7 +40,6 @@ import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.RunningQueue;
 import io.jumpmq.metrics.DropReason;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -476,13 +474,9 @@ public final class LocalQueue implements RunningQueue {
     }
 
     @Override
-    public void transfer(
-            Loop from,
-            Stored message,
-            Message returned,
-            QueuePort target,
-            Receiver<QueueReply<Optional<PublishOutcome>>> answer) {
-        new Transfer(requests, core, output.forwarder(), from, answer).start(message, returned, target);
+    public void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer) {
+        Consumer<Redrive.Result> done = result -> loop.send(from, answer, new QueueReply.Answered<>(result));
+        requests.ask(from, answer, () -> new RedriveMove(requests, core, output.forwarder(), redrive, done).begin());
     }
 
     // The queue as a whole.

@@ -4,9 +4,9 @@ import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Browsed;
-import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
+import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.redrive.ReturnRoute;
 import io.jumpmq.management.http.Call;
@@ -16,12 +16,15 @@ import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.security.Permission;
 import io.jumpmq.value.AmqpException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -31,8 +34,7 @@ import org.jspecify.annotations.Nullable;
  * One request's part of a redrive, on the node that leads the dead-letter queue. The client carries the state from one
  * batch to the next in a cursor, so an interrupted redrive leaves nothing behind.
  *
- * <p>A key has one message in flight, and a queue that fails to take one gets no more in this redrive. So no message
- * overtakes an earlier one of its key.
+ * <p>A queue that fails to take a message gets no more in this redrive, so no message overtakes an earlier one of its key.
  *
  * <p>A hand-over of the dead-letter queue waits for the messages in flight and refuses further ones. The batch then ends at
  * the first refused message, and the next leader continues from there.
@@ -40,10 +42,6 @@ import org.jspecify.annotations.Nullable;
 final class RedriveBatch {
     /** A batch's time limit, well below the time that a forwarding node waits for the response. */
     private static final long MAX_MILLIS = 1_000;
-
-    private record QueueKey(String queue, ByteBuffer key) {}
-
-    private record Sent(long position, Supplier<QueueReply<Optional<PublishOutcome>>> reply) {}
 
     private final Node node;
     private final LeaderRequests leaders;
@@ -53,7 +51,7 @@ final class RedriveBatch {
     private final Optional<ByteBuffer> onlyKey;
     private final boolean isDryRun;
     private final Fields cursor;
-    private final Map<QueueKey, Sent> inFlight = new LinkedHashMap<>();
+    private final Map<QueueRecord, List<Redrive.Letter>> lettersByTarget = new LinkedHashMap<>();
 
     /** Why a target queue gets no more messages, by the queue's name. */
     private final Map<String, String> blocked = new TreeMap<>();
@@ -101,7 +99,12 @@ final class RedriveBatch {
             remaining.add(stored.position());
             examine(stored);
         }
-        List.copyOf(inFlight.keySet()).forEach(this::await);
+        Map<QueueRecord, Supplier<QueueReply<Redrive.Result>>> replies = new LinkedHashMap<>();
+        lettersByTarget.forEach((target, letters) -> {
+            Redrive redrive = new Redrive(target.port(), target.settings().mayRefuse(), letters);
+            replies.put(target, leaders.send(source, (leader, loop, reply) -> leader.redrive(loop, redrive, reply)));
+        });
+        replies.forEach((target, reply) -> account(target, reply.get()));
         int examined = transferred + remaining.headSet(next).size();
         if (examined == 0 && remaining.contains(next)) {
             throw new LeaderRequests.LeaderChanging(source);
@@ -135,11 +138,6 @@ final class RedriveBatch {
             leave(position, route.obstacle());
             return;
         }
-        QueueKey key = new QueueKey(route.queue(), route.key());
-        await(key);
-        if (position > next) {
-            return;
-        }
         QueueRecord target;
         try {
             target = target(route);
@@ -151,11 +149,11 @@ final class RedriveBatch {
         if (obstacle != null) {
             leave(position, obstacle);
         } else if (isDryRun) {
-            returnedByQueue.merge(key.queue, 1, Integer::sum);
+            returnedByQueue.merge(target.name(), 1, Integer::sum);
         } else {
-            LeaderRequests.Request<Optional<PublishOutcome>> transfer =
-                    (leader, loop, reply) -> leader.transfer(loop, stored, route.message(), target.port(), reply);
-            inFlight.put(key, new Sent(position, leaders.send(source, transfer)));
+            lettersByTarget
+                    .computeIfAbsent(target, queue -> new ArrayList<>())
+                    .add(new Redrive.Letter(stored, route.message(), route.key()));
         }
     }
 
@@ -177,27 +175,25 @@ final class RedriveBatch {
         return alarm.isEmpty() ? null : "a resource alarm blocks queue '" + target.name() + "': " + alarm;
     }
 
-    /** Waits for a key's message, if one is in flight. */
-    private void await(QueueKey key) {
-        Sent sent = inFlight.remove(key);
-        if (sent == null) {
-            return;
-        }
-        QueueReply<Optional<PublishOutcome>> reply = sent.reply.get();
-        if (reply instanceof QueueReply.NotLeader<?>) {
-            next = Math.min(next, sent.position);
-            return;
-        }
-        PublishOutcome outcome = reply.orThrow(source).orElse(null);
-        if (outcome == null) {
-            leave(sent.position, "delivered to a consumer, or removed meanwhile");
-        } else if (outcome == PublishOutcome.ACCEPTED) {
-            transferred++;
-            remaining.remove(sent.position);
-            returnedByQueue.merge(key.queue, 1, Integer::sum);
-        } else {
-            String problem = outcome == PublishOutcome.REFUSED ? "is full" : "did not confirm a message";
-            leave(sent.position, blocked.computeIfAbsent(key.queue, name -> "queue '" + name + "' " + problem));
+    private void account(QueueRecord target, QueueReply<Redrive.Result> reply) {
+        Redrive.Result result = reply instanceof QueueReply.NotLeader<?>
+                ? new Redrive.Result(Set.of(), Set.of(), null)
+                : reply.orThrow(source);
+        String failure = result.failure();
+        for (Redrive.Letter letter : Objects.requireNonNull(lettersByTarget.get(target))) {
+            long position = letter.stored().position();
+            if (result.returned().contains(position)) {
+                transferred++;
+                remaining.remove(position);
+                returnedByQueue.merge(target.name(), 1, Integer::sum);
+            } else if (result.missing().contains(position)) {
+                leave(position, "delivered to a consumer, or removed meanwhile");
+            } else if (failure != null) {
+                blocked.put(target.name(), failure);
+                leave(position, failure);
+            } else {
+                next = Math.min(next, position);
+            }
         }
     }
 

@@ -2,11 +2,9 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +65,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
     boolean mayBeDeleted();
 
     /**
-     * Sends no more dead letters or {@linkplain #transfer transfers} for a moment, and returns whether all earlier ones are answered. The next leader would send an
+     * Sends no more dead letters or {@linkplain #redrive redriven messages} for a moment, and returns whether all earlier ones are answered. The next leader would send an
      * unanswered one again.
      */
     boolean pauseDeadLetters();
@@ -76,18 +74,10 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer);
 
     /**
-     * Moves a browsed message straight to another queue, and drops it after that queue's confirm: a crash can duplicate it, but not
-     * lose it. Answers with the target's outcome, or with none if the message is not ready. While {@linkplain #pauseDeadLetters
-     * paused}, it answers as if it had resigned. From any loop.
-     *
-     * @param returned the message as the target gets it
+     * Moves browsed messages straight to another queue, and drops each after that queue's confirm: a crash can duplicate one, but
+     * not lose it. It ends at the first failure, after a second, or when it is {@linkplain #pauseDeadLetters paused}. From any loop.
      */
-    void transfer(
-            Loop from,
-            Stored message,
-            Message returned,
-            QueuePort target,
-            Receiver<QueueReply<Optional<PublishOutcome>>> answer);
+    void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer);
 
     /** Sets whether transient messages are appended to the log too, for a move: those in memory at once, and each later one. */
     void logEverything(boolean on);

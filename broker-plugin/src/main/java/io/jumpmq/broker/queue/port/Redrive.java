@@ -1,0 +1,27 @@
+package io.jumpmq.broker.queue.port;
+
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.stored.LogListener;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Browsed dead letters that return to one queue, in their order.
+ *
+ * @param mayRefuse whether that queue may refuse one message and accept the next
+ */
+public record Redrive(QueuePort target, boolean mayRefuse, List<Letter> letters) {
+    /** A dead letter, with the message that the target gets and that message's key. */
+    public record Letter(LogListener.Stored stored, Message returned, ByteBuffer key) {}
+
+    /**
+     * What became of the letters, by their positions. All others are still in their places.
+     *
+     * @param missing those that were not ready
+     * @param failure why the target did not accept the others; null if they were not sent
+     */
+    public record Result(
+            Set<Long> returned, Set<Long> missing, @Nullable String failure) {}
+}
