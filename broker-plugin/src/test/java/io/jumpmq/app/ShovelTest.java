@@ -102,6 +102,27 @@ class ShovelTest {
         await().until(() -> site.api.get("queues").json().size() == 1);
     }
 
+    @Test
+    void anExchangeSourceKeepsItsMessagesWhileTheShovelIsStoppedAndAcrossARestart(@TempDir Path data) throws Exception {
+        stop();
+        start(builder().dataDirectory(data));
+        site.queue("full", Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+        String source = "'src-exchange': 'amq.topic', 'src-exchange-key': '#', ";
+        declare(false, source + "'dest-queue': 'full'");
+        site.awaitStatus("state", "running");
+        site.publish("amq.topic", "k", 0, 20);
+
+        stop();
+        start(builder().dataDirectory(data));
+        site.publish("amq.topic", "k", 20, 30);
+        declare(false, source + "'dest-queue': 'b'");
+        site.awaitStatus("forwarded", "30");
+        assertThat(site.take("b", 30)).isEqualTo(numbers(0, 30));
+
+        declare(false, "'src-queue': 'full', 'dest-queue': 'b'");
+        assertThat(site.api.get("queues").json().findValuesAsText("name")).containsExactlyInAnyOrder("full", "b");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void itDeletesItselfAfterANumberOfMessagesOrTheQueueLength(boolean connects) throws Exception {

@@ -20,12 +20,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * One seed's story of two shovels in a row, on three whole brokers. Publishers feed a ring, whose only queue is the first
- * source. Operators restart and redefine shovels, move leaders and drain nodes. In most stories, nodes also crash, stall and
+ * One seed's story of two shovels in a row, on three whole brokers. Publishers feed a ring, which is the first source, or whose only queue is
+ * that source. Operators restart and redefine shovels, move leaders and drain nodes. In most stories, nodes also crash, stall and
  * are partitioned, and some end with a node dead for good.
  *
  * <p>In the end each shovel must run on exactly one node, and every confirmed message must have arrived. Without failures,
@@ -41,6 +42,7 @@ final class ShovelStory extends Story {
     private final List<WorkClient> clients = new ArrayList<>();
     private final Map<Broker, Shovels> workers = new HashMap<>();
     private final boolean hasFailures = !oneIn(3);
+    private final boolean hasExchangeSource = oneIn(3);
     private ClusteredNode drained;
     private int connections;
 
@@ -94,29 +96,25 @@ final class ShovelStory extends Story {
             ClusteredNode home = pick(cluster.nodes());
             cluster.command(home, RingCommands.declareQueue(home.broker(), queue, arguments));
         }
-        cluster.command(first, RingCommands.setWeights(List.of("in"), queue -> 1));
+        if (hasExchangeSource) {
+            counts.add("exchange sources");
+        } else {
+            cluster.command(first, RingCommands.setWeights(List.of("in"), queue -> 1));
+        }
         SOURCES.forEach(source -> cluster.command(first, definition(source)));
-        cluster.run(500);
+        await("the shovels have started", this::eachRunsOnce);
     }
 
     private Command definition(String source) {
-        return new Command.SetShovel(new Shovel(
-                VHOST,
-                source,
-                "guest",
-                FieldTable.of(Map.of(
-                        "src-uri",
-                        "amqp://",
-                        "src-queue",
-                        source,
-                        "src-prefetch-count",
-                        pick(List.of(5, 50, 1_000)),
-                        "dest-uri",
-                        "amqp://",
-                        "dest-queue",
-                        QUEUES.get(QUEUES.indexOf(source) + 1),
-                        "reconnect-delay",
-                        1))));
+        Map<String, Object> keys = new HashMap<>(Map.of("src-uri", "amqp://", "dest-uri", "amqp://"));
+        keys.put("src-prefetch-count", pick(List.of(5, 50, 1_000)));
+        keys.put("dest-queue", QUEUES.get(QUEUES.indexOf(source) + 1));
+        keys.put("reconnect-delay", 1);
+        keys.putAll(
+                hasExchangeSource && source.equals("in")
+                        ? Map.of("src-exchange", RingClient.RING, "src-exchange-key", "1")
+                        : Map.of("src-queue", source));
+        return new Command.SetShovel(new Shovel(VHOST, source, "guest", FieldTable.of(new TreeMap<>(keys))));
     }
 
     private void step(ClusteredNode node, ClusteredNode other, String shovel) throws IOException {

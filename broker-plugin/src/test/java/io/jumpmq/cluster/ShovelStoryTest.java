@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ShovelStoryTest {
     @Test
     void shovelsLoseNothing() {
-        run(Seeds.from(1, 6), List.of("pairs in order", "restarts", "drains", "crashes"));
+        run(Seeds.from(1, 6), List.of("pairs in order", "restarts", "drains", "crashes", "exchange sources"));
     }
 
     @Test

@@ -1,9 +1,14 @@
 package io.jumpmq.broker.catalog;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * A dynamic shovel as the catalog stores it.
@@ -22,6 +27,28 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
     /** Parses the value, which the catalog validated before it stored the shovel. */
     public ShovelSettings settings() {
         return ShovelSettings.of(value);
+    }
+
+    /**
+     * The name of the durable queue in which an exchange source in this cluster collects messages. Every node computes the same
+     * name, and it changes only with the exchange or its key.
+     */
+    public String bufferName() {
+        ShovelSettings.End source = settings().source().end();
+        String identity =
+                String.join("\0", vhost, name, String.valueOf(source.exchange()), String.valueOf(source.exchangeKey()));
+        return "shovel-" + UUID.nameUUIDFromBytes(identity.getBytes(UTF_8));
+    }
+
+    /** The existing queues of that name, in the virtual hosts of the source's URIs. They are deleted with the shovel. */
+    public List<QueueRecord> buffers(Catalog catalog) {
+        ShovelSettings.End source = settings().source().end();
+        return source.uris().stream()
+                .filter(uri -> uri.isLocal() && source.queue() == null)
+                .flatMap(uri -> Stream.ofNullable(catalog.vhost(uri.vhost())))
+                .flatMap(host -> Stream.ofNullable(host.queue(bufferName())))
+                .distinct()
+                .toList();
     }
 
     /**

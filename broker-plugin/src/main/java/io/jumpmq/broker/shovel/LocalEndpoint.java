@@ -13,6 +13,7 @@ import io.jumpmq.broker.catalog.ConsumerPriority;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.broker.catalog.ShovelUri;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -38,7 +39,9 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -47,8 +50,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An end in this cluster, which needs no connection. It applies the permissions that a client would have. */
 final class LocalEndpoint implements Endpoint {
-    /** Removes the queue of an exchange source if its worker could not delete it. */
-    private static final int TEMPORARY_EXPIRY_MILLIS = 60_000;
+    /** The arguments of an exchange source's queue in a cluster, unless the shovel gives its own. */
+    private static final FieldTable REPLICATED =
+            FieldTable.of(Map.of("x-queue-type", "quorum")).with("x-delivery-limit", -1);
 
     private final Broker broker;
     private final Request request;
@@ -73,8 +77,7 @@ final class LocalEndpoint implements Endpoint {
 
     private long permittedVersion;
 
-    /** @param temporaryName for the queue of an exchange source */
-    LocalEndpoint(Broker broker, Request request, Owner owner, String cluster, String temporaryName) {
+    LocalEndpoint(Broker broker, Request request, Owner owner, String cluster) {
         this.broker = broker;
         this.request = request;
         this.loop = request.loop();
@@ -82,10 +85,12 @@ final class LocalEndpoint implements Endpoint {
         this.cluster = cluster;
         this.vhost = broker.catalog().requireVhost(request.uri().vhost());
         this.pacing = broker.backpressure().pacing(loop);
-        this.queueName = isTemporary() ? temporaryName : request.end().queue();
+        this.queueName = isExchangeSource()
+                ? request.shovel().bufferName()
+                : request.end().queue();
     }
 
-    private boolean isTemporary() {
+    private boolean isExchangeSource() {
         return request.isSource() && request.end().queue() == null;
     }
 
@@ -146,7 +151,9 @@ final class LocalEndpoint implements Endpoint {
     private void declare(List<Command> commands, Receiver<CatalogLog.Outcome> answer) {
         broker.commands().submitEach(loop, commands, userName(), true, outcomes -> {
             CatalogLog.Outcome last = outcomes.get(outcomes.size() - 1);
-            if (last.failure() == null && outcomes.size() < commands.size() && !isClosed) {
+            if (deleteIfOrphaned()) {
+                return;
+            } else if (last.failure() == null && outcomes.size() < commands.size() && !isClosed) {
                 declare(commands.subList(outcomes.size(), commands.size()), answer);
             } else {
                 answer.receive(last);
@@ -154,36 +161,48 @@ final class LocalEndpoint implements Endpoint {
         });
     }
 
+    /** Deletes an exchange source's queue if its declaration was committed after the shovel's deletion. Returns whether it did. */
+    private boolean deleteIfOrphaned() {
+        QueueRecord buffer = isExchangeSource() ? vhost.queue(Objects.requireNonNull(queueName)) : null;
+        VirtualHost home = broker.catalog().vhost(request.shovel().vhost());
+        Shovel current = home == null ? null : home.shovel(request.shovel().name());
+        if (buffer == null
+                || (current != null && current.buffers(broker.catalog()).contains(buffer))) {
+            return false;
+        }
+        QueueDeleter.delete(broker, loop, buffer, DeleteRequest.by(userName()), reply -> {});
+        return true;
+    }
+
     private List<Command> declarations(String name) {
         ShovelSettings.End end = request.end();
-        boolean isDurable = !isTemporary();
-        if (isDurable && (end.isPredeclared() || vhost.queue(name) != null)) {
-            return List.of();
+        List<Command> commands = new ArrayList<>();
+        if (vhost.queue(name) == null && (isExchangeSource() || !end.isPredeclared())) {
+            boolean isReplicated = isExchangeSource()
+                    && end.queueArguments().isEmpty()
+                    && broker.catalog().cluster().size() > 0;
+            FieldTable arguments =
+                    isReplicated ? REPLICATED : vhost.withQueueType(end.queueArguments(), true, false, false);
+            authorize(rights -> rights.requireQueueDeclaration(name, arguments));
+            commands.add(
+                    new Command.DeclareQueue(vhost.name(), name, true, false, false, arguments, broker.operator()));
         }
-        FieldTable arguments = isDurable
-                ? vhost.withQueueType(end.queueArguments(), true, false, false)
-                : end.queueArguments().with("x-expires", TEMPORARY_EXPIRY_MILLIS);
-        authorize(rights -> rights.requireQueueDeclaration(name, arguments));
-        Command queue =
-                new Command.DeclareQueue(vhost.name(), name, isDurable, false, false, arguments, broker.operator());
-        if (isDurable) {
-            return List.of(queue);
+        if (isExchangeSource()) {
+            String exchange = vhost.requireExchange(Objects.requireNonNull(end.exchange()))
+                    .name();
+            if (exchange.isEmpty()) {
+                throw new AmqpException(ReplyCode.ACCESS_REFUSED, "the default exchange cannot be a source");
+            }
+            commands.add(new Command.Bind(
+                    vhost.name(),
+                    exchange,
+                    DestinationKind.QUEUE,
+                    name,
+                    bindingKey(),
+                    FieldTable.EMPTY,
+                    broker.operator()));
         }
-        String exchange =
-                vhost.requireExchange(Objects.requireNonNull(end.exchange())).name();
-        if (exchange.isEmpty()) {
-            throw new AmqpException(ReplyCode.ACCESS_REFUSED, "the default exchange cannot be a source");
-        }
-        return List.of(
-                queue,
-                new Command.Bind(
-                        vhost.name(),
-                        exchange,
-                        DestinationKind.QUEUE,
-                        name,
-                        bindingKey(),
-                        FieldTable.EMPTY,
-                        broker.operator()));
+        return commands;
     }
 
     private String bindingKey() {
@@ -339,9 +358,5 @@ final class LocalEndpoint implements Endpoint {
     public void close() {
         isClosed = true;
         tokenExpiry.cancel();
-        QueueRecord temporary = isTemporary() ? vhost.queue(Objects.requireNonNull(queueName)) : null;
-        if (temporary != null) {
-            QueueDeleter.delete(broker, loop, temporary, DeleteRequest.by(userName()), reply -> {});
-        }
     }
 }

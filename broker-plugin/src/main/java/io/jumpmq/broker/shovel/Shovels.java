@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +60,6 @@ public final class Shovels implements ShovelWorkers {
     private final Broker broker;
     private final Wiring wiring;
     private final Loop loop;
-    private final AtomicLong localEndpoints = new AtomicLong();
     private final Map<Key, Worker> workers = new ConcurrentHashMap<>();
 
     /** The workers that were told to stop. Each stays in {@link #workers} until it has, so that no successor overtakes it. */
@@ -246,9 +244,8 @@ public final class Shovels implements ShovelWorkers {
         if (!request.uri().isLocal()) {
             return wiring.remote().open(request, owner);
         }
-        String temporaryName = "amq.gen-" + hash(broker.incarnation() + "/" + localEndpoints.incrementAndGet());
         LocalEndpoint endpoint =
-                new LocalEndpoint(broker, request, owner, wiring.clusterName().get(), temporaryName);
+                new LocalEndpoint(broker, request, owner, wiring.clusterName().get());
         endpoint.open(wiring.authenticator());
         return endpoint;
     }

@@ -211,28 +211,17 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> setShovel(Command.SetShovel command) {
-        Shovel shovel = command.shovel();
-        Shovel existing = catalog.requireVhost(shovel.vhost()).shovel(shovel.name());
-        shovel.requireAcceptable(catalog.cluster(), catalog.shovels().size() - (existing == null ? 0 : 1));
-        return shovel.equals(existing) ? List.of() : List.of(new Change.ShovelSet(shovel));
+        return new ShovelDecisions(catalog).set(command.shovel());
     }
 
     @Override
     public List<Change> deleteShovel(Command.DeleteShovel command) {
-        if (vhost(command).shovel(command.name()) == null) {
-            throw new AmqpException(
-                    ReplyCode.NOT_FOUND, "no shovel '" + command.name() + "' in vhost '" + command.vhost() + "'");
-        }
-        return List.of(new Change.ShovelDeleted(command.vhost(), command.name()));
+        return new ShovelDecisions(catalog).delete(vhost(command), command.name());
     }
 
     @Override
     public List<Change> finishShovel(Command.FinishShovel command) {
-        Shovel shovel = command.shovel();
-        VirtualHost vhost = catalog.vhost(shovel.vhost());
-        return vhost != null && shovel.equals(vhost.shovel(shovel.name()))
-                ? List.of(new Change.ShovelDeleted(shovel.vhost(), shovel.name()))
-                : List.of();
+        return new ShovelDecisions(catalog).finish(command.shovel());
     }
 
     // Replicas.
@@ -422,8 +411,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     public List<Change> deleteVhost(Command.DeleteVhost delete) {
         VirtualHost vhost = catalog.requireVhost(delete.name());
         DeletionProtection.requireDeletable(vhost);
-        List<Change> changes = new ArrayList<>();
-        vhost.shovels().forEach(shovel -> changes.add(new Change.ShovelDeleted(vhost.name(), shovel.name())));
+        List<Change> changes = new ArrayList<>(new ShovelDecisions(catalog).deleteAll(vhost));
         changes.addAll(Topology.empty(vhost));
         changes.addAll(catalog.access().forgetVhost(delete.name()));
         changes.add(new Change.VhostDeleted(delete.name()));

@@ -1,0 +1,60 @@
+package io.jumpmq.broker.catalog.decision;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Removal;
+import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.ReplyCode;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Turns the commands about shovels into changes. The {@linkplain Shovel#buffers queue of an exchange source} is deleted in the
+ * same step as its shovel, so it cannot be left behind by a node that is down.
+ */
+record ShovelDecisions(Catalog catalog) {
+    List<Change> set(Shovel shovel) {
+        Shovel existing = catalog.requireVhost(shovel.vhost()).shovel(shovel.name());
+        shovel.requireAcceptable(catalog.cluster(), catalog.shovels().size() - (existing == null ? 0 : 1));
+        if (shovel.equals(existing)) {
+            return List.of();
+        }
+        List<QueueRecord> kept = shovel.buffers(catalog);
+        Stream<QueueRecord> replaced = Stream.ofNullable(existing)
+                .flatMap(old -> old.buffers(catalog).stream())
+                .filter(queue -> !kept.contains(queue));
+        return deleting(Stream.of(new Change.ShovelSet(shovel)), replaced);
+    }
+
+    List<Change> delete(VirtualHost vhost, String name) {
+        Shovel shovel = vhost.shovel(name);
+        if (shovel == null) {
+            throw new AmqpException(ReplyCode.NOT_FOUND, "no shovel '" + name + "' in vhost '" + vhost.name() + "'");
+        }
+        return deleting(Stream.of(new Change.ShovelDeleted(vhost.name(), name)), shovel.buffers(catalog).stream());
+    }
+
+    /** Deletes a shovel that has ended, unless it was replaced or deleted meanwhile. */
+    List<Change> finish(Shovel shovel) {
+        VirtualHost vhost = catalog.vhost(shovel.vhost());
+        return vhost != null && shovel.equals(vhost.shovel(shovel.name())) ? delete(vhost, shovel.name()) : List.of();
+    }
+
+    /** Deletes the shovels of a virtual host that is being deleted, and their queues in other virtual hosts. */
+    List<Change> deleteAll(VirtualHost vhost) {
+        return deleting(
+                vhost.shovels().stream().map(shovel -> new Change.ShovelDeleted(vhost.name(), shovel.name())),
+                vhost.shovels().stream()
+                        .flatMap(shovel -> shovel.buffers(catalog).stream())
+                        .filter(queue -> !queue.vhost().equals(vhost.name())));
+    }
+
+    private static List<Change> deleting(Stream<Change> ofShovels, Stream<QueueRecord> queues) {
+        Removal removal = new Removal();
+        queues.forEach(removal::queue);
+        return Stream.concat(ofShovels, removal.changes().stream()).toList();
+    }
+}
