@@ -29,8 +29,8 @@ public record Authorization(
     public static final String DEFAULT_EXCHANGE = "amq.default";
 
     /**
-     * Returns the user's current permissions. The catalog may have changed those of a stored user, but never those of a
-     * token.
+     * Returns the user's current permissions. A stored user is looked up in the catalog again; the permissions of a
+     * token never change.
      */
     public static Authorization now(Catalog catalog, VirtualHost vhost, Principal user) {
         return new Authorization(vhost, user.name(), user instanceof User ? catalog.user(user.name()) : user);

@@ -4,7 +4,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.value.FieldTable;
 
-/** Is notified of catalog changes, on the catalog's loop, and of new consumers on this node. */
+/** A listener for catalog changes, which it receives on the catalog's loop, and for new consumers on this node. */
 public interface BrokerListener {
     /** Called after each change of the catalog. */
     default void applied(Change change) {}

@@ -23,8 +23,8 @@ public final class DrainProbe {
     }
 
     /**
-     * Returns a queue position above all messages that this node has routed to the queue. For that, each loop sends a
-     * {@link QueuePort#mark}.
+     * Returns a queue position above all messages that this node has routed to the queue. Each event loop asks the
+     * queue for one with {@link QueuePort#mark}, and the highest answer is returned.
      */
     public CompletableFuture<Long> mark(QueueRecord queue) {
         CompletableFuture<Long> highest = CompletableFuture.completedFuture(0L);

@@ -36,10 +36,10 @@ public final class ExchangeTarget implements Transfer.Target {
     private final Function<Delivery, Message> prepare;
     private @Nullable Transfer transfer;
 
-    /** The version of the routes by which the messages in flight were sent. */
+    /** The catalog's routing version when the messages in flight were routed. */
     private long version = -1;
 
-    /** The last message that had to wait after a ring had counted it. */
+    /** The last message that was routed but had to wait. Ring statistics must not count it again when it is retried. */
     private @Nullable Delivery blocked;
 
     /**
@@ -85,7 +85,10 @@ public final class ExchangeTarget implements Transfer.Target {
         return mayRefuse(queues) ? Sending.ALONE : Sending.SENT;
     }
 
-    /** After a change of the routes, an earlier message may fail for its deleted queue while this one finds another. */
+    /**
+     * Whether the next message could overtake one in flight, because the routes have changed. The earlier message may
+     * fail at a deleted queue, while the next one reaches another queue.
+     */
     private boolean mayOvertake() {
         long now = broker.catalog().routingVersion();
         if (now != version && Objects.requireNonNull(transfer).inFlight() > 1) {

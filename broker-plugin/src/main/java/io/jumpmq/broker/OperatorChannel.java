@@ -116,7 +116,10 @@ public final class OperatorChannel {
         return broker.routers().publisher(broker, vhost, ownerLoop, () -> null);
     }
 
-    /** Publishes a message. Either its settlement is called, or {@code unroutable}. */
+    /**
+     * Publishes a message, and then calls {@code settlement} with the outcome, or {@code unroutable} if it has no
+     * destination.
+     */
     private void send(
             Publisher publisher,
             VirtualHost vhost,
@@ -151,7 +154,7 @@ public final class OperatorChannel {
         return done;
     }
 
-    /** One move, which ends at its first failure. */
+    /** A running move of messages, which ends at its first failure. */
     private final class Moving implements Transfer.Listener {
         private final Transfer transfer;
         private final CompletableFuture<Move.Outcome> done;

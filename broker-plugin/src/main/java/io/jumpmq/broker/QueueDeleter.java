@@ -42,7 +42,8 @@ public final class QueueDeleter {
                 answer.receive(reply(result.messages(), failure));
                 return;
             }
-            // Repeating the command changes nothing; its answer comes when this node has applied the first one.
+            // Repeat the deletion, which changes nothing. Its answer arrives only after this node has applied the
+            // original deletion.
             Command again = new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
             broker.commands()
                     .submit(

@@ -124,8 +124,9 @@ public final class ReplyAddresses implements CreditSource {
     }
 
     /**
-     * As {@link #deliver(Loop, Message)}, and answers on {@code from} whether a requester was waiting: at once for an address of this
-     * node. Another node is asked ahead of the reply, since a requester may leave as soon as it has that.
+     * As {@link #deliver(Loop, Message)}, and reports on {@code from} whether a requester was waiting. For a local
+     * address it reports at once. A remote node is asked before the reply is sent, because the requester may disconnect
+     * as soon as it has the reply.
      */
     public void deliver(Loop from, Message message, Receiver<Boolean> reached) {
         NodeId node = memberOf(message.routingKeyText());
@@ -164,7 +165,7 @@ public final class ReplyAddresses implements CreditSource {
         }
     }
 
-    /** As {@link #deliver(Loop, Message)}, on this node only. Returns whether somebody waits. */
+    /** As {@link #deliver(Loop, Message)}, on this node only. Returns whether a channel was waiting at the address. */
     public boolean deliverHere(Loop from, Message message) {
         Requester requester = requesters.get(message.routingKeyText());
         if (requester != null) {

@@ -21,7 +21,7 @@ public interface Routers {
     /**
      * The statistics of this process's gossip.
      *
-     * @param routers how many are in each state
+     * @param routers the number of routers in each state
      * @param counters totals since the start, by lower-case name
      */
     record Figures(Map<RouterState.Health, Integer> routers, int backlog, Map<String, Long> counters) {}
@@ -46,7 +46,9 @@ public interface Routers {
         return new Figures(Map.of(), 0, Map.of());
     }
 
-    /** A running router, for the direct replies to its clients; null if there is none with this id. */
+    /**
+     * Finds a running router, so that direct replies can be sent to its clients; null if there is none with this id.
+     */
     default @Nullable Member router(NodeId id) {
         return null;
     }

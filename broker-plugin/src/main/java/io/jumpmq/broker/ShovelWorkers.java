@@ -27,11 +27,11 @@ public interface ShovelWorkers {
     enum State {
         STARTING,
         RUNNING,
-        /** It runs, but waits for credit from its destination. */
+        /** The shovel runs, but waits for credit from its destination. */
         FLOW,
-        /** It runs, but an alarm at its destination blocks publishers. */
+        /** The shovel runs, but an alarm at its destination blocks publishers. */
         BLOCKED,
-        /** It failed, and may be waiting to reconnect. */
+        /** The shovel has failed, and may be waiting to reconnect. */
         TERMINATED
     }
 

@@ -7,7 +7,9 @@ import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-/** Counts by name, each with a limit that applies to the sum of all nodes. Thread-safe. */
+/**
+ * Named counters, such as the connections per user. A counter's limit applies to its sum over all nodes. Thread-safe.
+ */
 public final class Tally {
     private final Map<String, Integer> counts = new ConcurrentHashMap<>();
     private volatile Map<String, Integer> elsewhere = Map.of();

@@ -110,7 +110,7 @@ class DeclarationPathTest implements CatalogRecorder {
     }
 
     @Test
-    void anAnswerLeavesAfterTheMessagesOfItsTurn() {
+    void theAnswerIsSentAfterTheOtherMessagesOfTheSameTurn() {
         disk = flushed -> {
             catalog.send(client, received::add, "effect");
             flushed.run();

@@ -52,7 +52,10 @@ public final class AgreedRings {
         return digest;
     }
 
-    /** Reuses the digest of an unchanged ring, since hashing a large ring is slow. */
+    /**
+     * Returns a ring's digest. It reuses the previous digest if the ring is unchanged, since hashing a large ring is
+     * slow.
+     */
     private Digested digested(ExchangeRecord exchange, RingState<RingMember> state) {
         Digested known = last.get(exchange);
         return known != null && known.state.equals(state) ? known : new Digested(state, Rings.digest(state));

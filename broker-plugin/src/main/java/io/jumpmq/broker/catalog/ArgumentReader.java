@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a queue's arguments by type, and refuses a wrong type or range in RabbitMQ's words. */
+/** Reads a queue's arguments by type, and refuses a wrong type or range with RabbitMQ's error text. */
 final class ArgumentReader {
-    /** Ten years: RabbitMQ's bound on times. */
+    /** Ten years, which is RabbitMQ's limit for durations. */
     static final long MAX_MILLIS = 315_360_000_000L;
 
     private final Change.QueueDeclared declared;
     private final FieldTable arguments;
     private final List<String> names;
 
-    /** A reader that may be asked only for these names, so that the list of them stays complete. */
+    /** Creates a reader that may be asked only for the arguments in {@code names}. This keeps that list complete. */
     ArgumentReader(Change.QueueDeclared declared, List<String> names) {
         this.declared = declared;
         this.arguments = declared.arguments();
@@ -76,7 +76,7 @@ final class ArgumentReader {
         return given;
     }
 
-    /** RabbitMQ's words for a value that should be an integer. */
+    /** Returns RabbitMQ's error text for a value that is not an integer. */
     static String whyNoInteger(@Nullable Object value) {
         return "\"expected integer, got " + Inequivalence.typeOf(value) + "\"";
     }

@@ -121,7 +121,7 @@ public final class Catalog {
     }
 
     /**
-     * Returns a queue's site with its node's current incarnation, instead of the incarnation in which the queue was
+     * Returns where a queue is stored, with the node's current incarnation instead of the one in which the queue was
      * placed there.
      */
     public QueueSite currentSite(QueueRecord queue) {
@@ -134,14 +134,15 @@ public final class Catalog {
         return replicas.leadersOn(node);
     }
 
-    /** The queues whose replicas need attention. On the catalog's loop. */
+    /** The index of queues by node and replica state. Use it on the catalog's loop. */
     public ReplicaIndex replicas() {
         return replicas;
     }
 
     /**
-     * Whether the cluster can now switch to replication, because the last move of the old kind has ended. The next
-     * admission of a member makes the switch. Call it on the catalog's loop.
+     * Whether an upgraded cluster can now switch to replicated queues: all members support them, and no queue move that
+     * an older release began is still running. The next {@link Command.AdmitMember} makes the switch. Call it on the
+     * catalog's loop.
      */
     public boolean isReplicationDue() {
         return cluster.awaitsOnlyMoves() && !replicas.hasOldMoves();
@@ -323,7 +324,7 @@ public final class Catalog {
         applyAll(List.of(change));
     }
 
-    /** Makes changes in order. The observer sees each queue only in the placement that it has after the last of them. */
+    /** Applies changes in order. The observer is notified only of each queue's final placement. */
     public void applyAll(List<Change> changes) {
         applyAll(changes, () -> {});
     }
@@ -341,14 +342,14 @@ public final class Catalog {
     }
 
     /**
-     * Lets the observer postpone an action until the current run of changes is complete. Before that, a queue may have
-     * a policy that a later change replaces, and must not act on it.
+     * Lets the observer postpone an action until the current batch of changes is fully applied. Before that, a queue
+     * may have a policy that a later change replaces, and must not act on it.
      */
     public void afterChanges(Runnable action) {
         afterChanges.add(action);
     }
 
-    /** Whether a run of changes, such as a recovery, is only partly applied. Any thread. */
+    /** Whether a batch of changes, such as a recovery, is only partly applied. Any thread may call it. */
     public boolean isChanging() {
         return isChanging;
     }
@@ -373,7 +374,7 @@ public final class Catalog {
     /** Whether a change must be stored. Call it just before the change is applied. */
     public boolean isDurable(Change change) {
         if (change instanceof Change.RingNoted) {
-            return false; // No client waits for a change that is only a note.
+            return false; // No client waits for an entry of a ring's history.
         }
         if (change instanceof Change.ExchangeDeclared declared) {
             return declared.durable();

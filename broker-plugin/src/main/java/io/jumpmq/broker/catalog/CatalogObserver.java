@@ -17,10 +17,16 @@ public interface CatalogObserver {
     /** A queue's settings have changed. */
     void queueSettingsChanged(QueueRecord queue);
 
-    /** A queue has a new epoch, its {@link Retirement} has changed, or the oldest change that it waited for has {@linkplain RingWait drained}. */
+    /**
+     * A queue has a new {@linkplain QueueRecord#epoch epoch}, its {@link Retirement} has changed, or the oldest {@link
+     * RingWait} that held it back has ended.
+     */
     default void queueRingWaitsChanged(QueueRecord queue) {}
 
-    /** A queue has a new epoch, in which it only loses keys. */
+    /**
+     * A queue has lost keys of an ordered ring without gaining any, and so has a new {@linkplain QueueRecord#epoch
+     * epoch}.
+     */
     default void queueLostKeys(QueueRecord queue) {}
 
     /** The next changes include a change of this exchange's ring. */

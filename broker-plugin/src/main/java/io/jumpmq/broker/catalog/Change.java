@@ -41,13 +41,16 @@ public sealed interface Change {
         String exchange();
     }
 
-    /** Says where a queue's messages are, in place of its declaration and of any earlier placement. */
+    /**
+     * A change that says which nodes hold a queue's messages. It overrides the queue's declaration and any earlier
+     * placement.
+     */
     sealed interface Placement extends Change {
         String vhost();
 
         String name();
 
-        /** The store ids of its messages, on all nodes. */
+        /** The ids under which the nodes store the queue's messages. */
         Set<Long> sites();
     }
 
@@ -167,9 +170,9 @@ public sealed interface Change {
     }
 
     /**
-     * These are all the weights that operators have set for the members of an elastic queue.
+     * Replaces all weights that operators have set for the members of an elastic queue.
      *
-     * @param id the queue's, so that a snapshot tells its weights from those of an earlier queue of that name
+     * @param id the queue's id, which distinguishes these weights from those of an earlier queue of the same name
      */
     record MemberWeightsSet(String vhost, String name, long id, List<MemberWeight> weights) implements Change {
         @Override
@@ -215,7 +218,10 @@ public sealed interface Change {
         }
     }
 
-    /** An ordered ring gives up a wait. It precedes the end of that {@link RingWait}. */
+    /**
+     * An ordered ring has abandoned a {@link RingWait}, so keys may be processed out of order. This change precedes the
+     * end of that wait.
+     */
     record OrderLost(String vhost, String exchange, LostOrder lost) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -239,7 +245,10 @@ public sealed interface Change {
         }
     }
 
-    /** A queue has a new {@linkplain QueueRecord#epoch epoch}. This change follows the waits of that epoch. */
+    /**
+     * A queue has a new {@linkplain QueueRecord#epoch epoch}. This change is applied after those that begin the ring
+     * waits of that epoch.
+     */
     record QueueEpochRaised(String vhost, String name, long id, long epoch) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -559,7 +568,9 @@ public sealed interface Change {
         }
     }
 
-    /** The cluster's log has a new leader. In a snapshot, this has all elections that are kept. */
+    /**
+     * The cluster's log has a new leader. In a snapshot, this change holds all elections that the catalog remembers.
+     */
     record LeaderElected(Elections elections) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {

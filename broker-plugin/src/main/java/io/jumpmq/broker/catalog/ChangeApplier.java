@@ -140,7 +140,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         }
     }
 
-    /** A wait may outlast its ring. */
+    /** Records a loss of order, unless the exchange no longer exists. A ring wait may outlast its ring. */
     @Override
     public Boolean orderLost(Change.OrderLost change) {
         VirtualHost vhost = vhost(change.vhost(), change);
@@ -241,7 +241,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean ringNoted(Change.RingNoted noted) {
         VirtualHost vhost = vhost(noted.vhost(), noted);
         Rings.note(vhost, noted);
-        if (noted.before().length == 0) { // A note with an earlier state restores the history from a snapshot.
+        if (noted.before().length == 0) { // An entry with an earlier state only restores the history from a snapshot.
             observer.ringChanging(vhost, vhost.requireExchange(noted.exchange()));
         }
         return false;

@@ -41,7 +41,10 @@ public final class ClusterRecord {
     /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
     public static final int NODE_LIFECYCLE = 3;
 
-    /** From this version on, quorum queues have a {@code ReplicaSet}, and queues move by replication. */
+    /**
+     * From this version on, quorum queues have a {@code ReplicaSet}, and a queue is moved by replicating it to the
+     * target node.
+     */
     public static final int REPLICATION = 4;
 
     /** From this version on, {@linkplain QueueRecord#isTemporary temporary queues} are evicted. */
@@ -53,7 +56,10 @@ public final class ClusterRecord {
     /** From this version on, a candidate may ask for an election: {@link ReplicaRequest.Kind#ELECT}. */
     public static final int CANDIDATE_ELECTIONS = 5;
 
-    /** Once all members know this version, ordered rings have {@link RingWaits}, and publishes carry their routes' versions. */
+    /**
+     * Once all members know this version, ordered rings have {@link RingWaits}, and each publish carries the version of
+     * its route.
+     */
     public static final int ORDERED_RINGS = 5;
 
     /** From this version on, {@code QueueIds} chooses a new queue's id. */
@@ -65,7 +71,10 @@ public final class ClusterRecord {
     /** From this version on, a deduplication window lets a message with an {@code Exemption} pass. */
     public static final int EXEMPTIONS = 6;
 
-    /** Once all members know this version, queues store their gates, and the catalog records where a ring gave up order. */
+    /**
+     * Once all members know this version, queues store their gates, and the catalog records the ring changes that may
+     * have broken key order.
+     */
     public static final int BOUNDED_WAITS = 6;
 
     /** From this version on, a quorum queue that fails over remembers its preferred leader, and returns to it. */
@@ -132,7 +141,7 @@ public final class ClusterRecord {
         return version;
     }
 
-    /** Whether the rules of {@link #REPLICATION} are followed. */
+    /** Whether the catalog version is at least {@link #REPLICATION}. */
     public boolean replicates() {
         return version >= REPLICATION;
     }
@@ -174,7 +183,10 @@ public final class ClusterRecord {
         return List.of(new Change.ClusterFounded(cluster, first.id()), new Change.MemberPut(first, CATALOG_VERSION));
     }
 
-    /** Admits a node, and raises the version as far as all members know it, but not above {@code ceiling}. */
+    /**
+     * Admits a node, and raises the catalog version to the highest that all members support, but not above {@code
+     * ceiling}.
+     */
     public List<Change> admit(Command.AdmitMember command, int ceiling) {
         requireFounded();
         Member member = command.member();
@@ -205,8 +217,8 @@ public final class ClusterRecord {
     }
 
     /**
-     * Whether all members support replication, but it has not begun. A founder without other members still admits older
-     * nodes.
+     * Whether all members support replication, but the catalog version has not been raised to it yet. False for a new
+     * cluster with one member, which still admits older nodes.
      */
     boolean awaitsOnlyMoves() {
         return version == NODE_LIFECYCLE && allKnow(REPLICATION);
@@ -246,10 +258,10 @@ public final class ClusterRecord {
     }
 
     /**
-     * Checks that all members can read a command and carry it out. Before replication begins, a move is still decided by the old rules,
-     * but only older nodes propose one.
+     * Checks that all members can read a command and carry it out. A queue move is refused until replication is
+     * enabled; a move that an older node proposes is still decided by the rules of that release.
      *
-     * @throws AmqpException PRECONDITION_FAILED if it needs replication or zones, and those have not begun
+     * @throws AmqpException PRECONDITION_FAILED if the command needs a feature that is not enabled yet
      */
     public void requireProposable(Command command) {
         if (command instanceof Command.OfReplicas || command instanceof Command.MoveQueue) {

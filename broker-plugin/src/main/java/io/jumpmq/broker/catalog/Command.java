@@ -422,7 +422,12 @@ public sealed interface Command {
         }
     }
 
-    /** Ends a retirement's detour, or a retirement without one. If it reopens, the detour gets its queue's epoch instead. */
+    /**
+     * Moves a {@link Retirement} to its next phase: ends its detour or, if it has no detour, ends the retirement.
+     *
+     * @param reopens whether to keep the detour instead, and give it the queue's current epoch so that the queue
+     *     accepts its publishes again
+     */
     record AdvanceRetirement(String vhost, Retirement retirement, boolean reopens) implements OfRetirement {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -495,7 +500,7 @@ public sealed interface Command {
         }
     }
 
-    /** A ring's array as runs of buckets, from bucket 0 on. */
+    /** A ring's bucket array, run-length encoded from bucket 0 on. */
     record RingArray(HashAlgorithm algorithm, long epoch, List<Weight> runs) {}
 
     /** Replaces a ring and its bindings with an exported one. The ring's epoch still only increases. */
@@ -543,7 +548,7 @@ public sealed interface Command {
     }
 
     /**
-     * A node has done its part in a move.
+     * Reports that a node has completed a step of a queue's move.
      *
      * @param home the id of the new leader's {@code QueueSite}, which identifies the move
      */
@@ -555,7 +560,10 @@ public sealed interface Command {
         }
     }
 
-    /** Deletes a queue whose leader has checked a condition such as {@code if-empty}. Refused in another epoch: the check is void then. */
+    /**
+     * Deletes a queue whose leader has checked a condition such as {@code if-empty}. It is refused if the leader epoch
+     * has changed since, because that invalidates the check.
+     */
     record DeleteLedQueue(String vhost, String name, long id, long epoch) implements InVirtualHost, OfReplicas {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -563,7 +571,10 @@ public sealed interface Command {
         }
     }
 
-    /** Requests of leaders or the controller. One that is stale or impossible is skipped, and fails no other. */
+    /**
+     * A batch of replica changes that queue leaders or the controller request. A stale or impossible request is
+     * skipped, and does not affect the others.
+     */
     record ChangeReplicas(List<ReplicaRequest> requests) implements OfReplicas {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -579,7 +590,10 @@ public sealed interface Command {
         }
     }
 
-    /** Drops a quorum queue's replica; the leader's only after it has handed over. Refused if too few would stay in sync. */
+    /**
+     * Removes a quorum queue's replica. The leader's replica is removed only after a leader transfer. The command is
+     * refused if too few replicas would stay in sync.
+     */
     record RemoveReplica(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -595,7 +609,10 @@ public sealed interface Command {
         }
     }
 
-    /** Makes a replica of a queue that is down its leader, and the only one in sync. Confirmed messages that it lacks are lost. */
+    /**
+     * Forces one replica of an unavailable queue to become its leader and its only in-sync replica. Confirmed messages
+     * that this replica lacks are lost.
+     */
     record ForceLeader(String vhost, String name, NodeId node) implements InVirtualHost, OfReplicas {
         @Override
         public <R> R accept(Visitor<R> visitor) {

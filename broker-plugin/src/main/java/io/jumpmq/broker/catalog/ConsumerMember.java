@@ -74,7 +74,7 @@ public final class ConsumerMember {
         return id;
     }
 
-    /** Why a text cannot be a named member's id; null if it can. */
+    /** Why a string is not a valid member id; null if it is valid. */
     static @Nullable String faultOfId(String id) {
         int bytes = id.getBytes(UTF_8).length;
         if (bytes == 0 || bytes > MAX_ID_BYTES) {

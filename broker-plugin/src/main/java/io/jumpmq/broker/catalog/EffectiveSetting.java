@@ -92,7 +92,8 @@ public record EffectiveSetting(
             if (settings.deadLetterExchange() != null) {
                 String key = "dead-letter-strategy";
                 String strategy = settings.deadLettersAtLeastOnce() ? "at-least-once" : "at-most-once";
-                // Any overflow but reject-publish rules out at-least-once, and is then the cause.
+                // At-least-once needs reject-publish. With any other overflow, report the source of the overflow
+                // setting instead.
                 boolean isRuledOut = settings.overflow() != QueueSettings.Overflow.REJECT_PUBLISH;
                 EffectiveSetting cause =
                         isRuledOut ? traced("overflow", word(settings.overflow())) : traced(key, strategy);

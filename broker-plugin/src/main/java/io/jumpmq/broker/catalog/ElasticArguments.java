@@ -36,7 +36,7 @@ public final class ElasticArguments {
     private static final List<String> PROPERTIES =
             List.of("correlation_id", "message_id", "timestamp", ElasticSettings.GROUP_ID);
 
-    /** As for basic.qos. */
+    /** The same limit as for basic.qos. */
     private static final long MAX_PREFETCH = 65_535;
 
     /** The highest values of the policy keys, and of their arguments. */
@@ -82,14 +82,20 @@ public final class ElasticArguments {
                 || (arguments.has(ELASTIC) && !Boolean.FALSE.equals(arguments.get(ELASTIC)));
     }
 
-    /** Whether a declaration asks a plain queue to be elastic. One that repeats what an earlier release stored does not. */
+    /**
+     * Whether a declaration asks for an existing plain queue to become elastic. Repeating an {@code x-elastic} argument
+     * that an earlier release stored and ignored does not count.
+     */
     public static boolean wouldConvert(FieldTable arguments, QueueRecord existing) {
         return !existing.isElastic()
                 && asksForIt(arguments)
                 && !Inequivalence.same(arguments, existing.arguments(), ELASTIC);
     }
 
-    /** A declaration that omits all these arguments matches an elastic queue, so that applications need not know of them. */
+    /**
+     * Checks the elastic arguments of a redeclaration. One that omits all of them is accepted, so that applications
+     * need not know of them.
+     */
     public static void requireEquivalent(FieldTable arguments, QueueRecord existing) {
         FieldTable asked = withoutImplied(arguments);
         if (existing.isElastic() && NAMES.stream().anyMatch(asked::has)) {
@@ -99,7 +105,7 @@ public final class ElasticArguments {
         }
     }
 
-    /** The type elastic implies {@code x-elastic=true}, so it makes no difference whether a declaration has it. */
+    /** Removes {@code x-elastic=true} before arguments are compared, if the queue type elastic implies it. */
     private static FieldTable withoutImplied(FieldTable arguments) {
         return ElasticType.isNamedIn(arguments) && Boolean.TRUE.equals(arguments.get(ELASTIC))
                 ? arguments.without(ELASTIC)
@@ -177,7 +183,7 @@ public final class ElasticArguments {
         return property;
     }
 
-    /** The tighter of argument and policy. */
+    /** Returns the tighter of the argument's and the policy's value, or the default if neither is set. */
     private long bound(String key, long byDefault) {
         OptionalLong argument = given.integer("x-" + key);
         long max = MAX_VALUES.getOrDefault(key, 0L);

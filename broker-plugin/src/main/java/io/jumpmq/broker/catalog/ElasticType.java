@@ -18,7 +18,7 @@ public final class ElasticType {
 
     static final String DEAD_LETTER_STRATEGY = "at-least-once";
 
-    /** The default of the longest delay, unless the first delay is longer. */
+    /** The default maximum retry delay, unless the first delay is longer. */
     static final long MAX_DELAY_MILLIS = 300_000;
 
     private static final long FIRST_DELAY_MILLIS = 1_000;
@@ -37,7 +37,7 @@ public final class ElasticType {
         return switch (option) {
             case BALANCE -> Balance.AUTO.text();
             case DEDUPLICATION_WINDOW -> WINDOW_MILLIS;
-            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER; // Many applications repeat message ids.
+            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER; // Not the message id, which applications often reuse.
             case RETRY_TYPE -> "all";
             case RETRY_MIN -> FIRST_DELAY_MILLIS;
             case RETRY_MULTIPLIER -> DELAY_MULTIPLIER;
@@ -45,12 +45,18 @@ public final class ElasticType {
         };
     }
 
-    /** A delivery limit counts the retries, so it is one less than the failures. The server's default never applies. */
+    /**
+     * Returns the default delivery limit. It counts retries, so it is one less than the allowed failures. The server's
+     * default never applies.
+     */
     static OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
         return OptionalInt.of(hasDeadLetterExchange ? MAX_FAILURES - 1 : Integer.MAX_VALUE);
     }
 
-    /** What happens at a delivery limit. Without a dead-letter exchange, dead-lettering would drop the message. */
+    /**
+     * Returns the default action at the delivery limit. Without a dead-letter exchange the key is paused, because
+     * dead-lettering would drop the message.
+     */
     static String onDeliveryLimit(boolean hasDeadLetterExchange) {
         return hasDeadLetterExchange ? "dead-letter" : "pause";
     }

@@ -7,14 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last placement of each queue in a list of changes from a decision, a recovery or an installed snapshot. The
- * observer is told only that one. Otherwise a node might briefly lead a queue that it should only follow.
+ * Finds each queue's final placement in a batch of changes, such as those of one command, a recovery or an installed
+ * snapshot. The catalog notifies its observer only of that placement. Otherwise a node might briefly start as the
+ * leader of a queue that a later change in the batch places elsewhere.
  */
 final class FinalPlacements {
-    /** For each declaration and placement, the last placement of the same queue. */
+    /** Maps each queue declaration and placement in the batch to that queue's final placement. */
     private final IdentityHashMap<Change, Change.Placement> last = new IdentityHashMap<>(0);
 
-    /** The last placements of the queues that the run also declares. */
+    /** For queues that are declared in this batch: maps the final placement to the declaration. */
     private final IdentityHashMap<Change, Change.QueueDeclared> declared = new IdentityHashMap<>(0);
 
     FinalPlacements(List<Change> changes) {
@@ -35,12 +36,18 @@ final class FinalPlacements {
         }
     }
 
-    /** The placement to give a queue with its declaration; null if none follows. */
+    /**
+     * Returns the final placement of a queue that this batch declares, so that the queue can be created there at once;
+     * null if the batch does not place it.
+     */
     Change.@Nullable Placement of(Change.QueueDeclared queue) {
         return last.get(queue);
     }
 
-    /** Whether a later placement replaces this one, or the queue's declaration has brought it already. */
+    /**
+     * Whether this placement can be skipped, because a later one replaces it or it was already applied together with
+     * the queue's declaration.
+     */
     boolean isRedundant(Change.Placement placement) {
         return declared.containsKey(placement) || !placement.equals(last.getOrDefault(placement, placement));
     }

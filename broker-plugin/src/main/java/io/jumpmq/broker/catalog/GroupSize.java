@@ -23,7 +23,7 @@ public final class GroupSize {
         return size(arguments.get(INITIAL)).findAny().orElse(byDefault);
     }
 
-    /** The larger of argument and policy, as in RabbitMQ. */
+    /** Returns the target number of replicas: the larger of the argument's and the policy's value, as in RabbitMQ. */
     static OptionalInt target(FieldTable arguments, EffectivePolicy policy) {
         return IntStream.concat(
                         size(arguments.get(TARGET)), size(policy.definition().get(POLICY_KEY)))
@@ -60,7 +60,10 @@ public final class GroupSize {
         }
     }
 
-    /** While older nodes may decide the same command, this one must accept what they accept. */
+    /**
+     * Whether group sizes are validated. They are not while the cluster has older nodes, which accept any value,
+     * because all nodes must decide alike.
+     */
     private static boolean isChecked(ClusterRecord cluster) {
         return cluster.founded() == null || cluster.replicates();
     }

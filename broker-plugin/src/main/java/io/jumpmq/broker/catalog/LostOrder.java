@@ -1,10 +1,11 @@
 package io.jumpmq.broker.catalog;
 
 /**
- * An ordered ring gave up a wait, or an operator bypassed it, so the keys that one of its changes moved may have been processed out of order.
+ * A record that the keys which a change of an ordered ring moved may have been processed out of order, because the ring
+ * wait was abandoned or an operator bypassed it.
  *
  * @param ringEpoch the ring's epoch after that change
- * @param queue the name of the queue that had not drained
+ * @param queue the name of the queue that still had older messages of those keys
  * @param atMillis in milliseconds since 1970; 0 if it is unknown
  */
 public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause, long atMillis) {
@@ -13,11 +14,11 @@ public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause,
         /** The queue settled none of its older messages within the timeout. */
         STALLED,
         UNREACHABLE,
-        /** The queue itself waited in a chain that timed out. */
+        /** The queue was itself held back, directly or through other queues, by a wait that timed out. */
         CHAIN,
         /** An operator released the ring. */
         RELEASED,
-        /** The queue was deleted while consumers had its deliveries. */
+        /** The queue was deleted while it had unacknowledged deliveries. */
         DELETED,
         /** An operator moved messages out of the queue. */
         MOVED,

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The argument and the policy key that name the node tag over whose values a quorum queue's replicas spread. Nodes
- * before {@link ClusterRecord#ZONES} accept any value of the argument, and cannot read a policy with the key.
+ * The queue argument and the policy key that name a node tag, such as {@code zone}. A quorum queue's replicas are
+ * spread over the values of that tag. Nodes before {@link ClusterRecord#ZONES} accept any value of the argument, and
+ * cannot read a policy with the key.
  */
 public final class PlacementTag {
     static final String POLICY_KEY = "member-placement-tag";
@@ -17,7 +18,10 @@ public final class PlacementTag {
 
     private PlacementTag() {}
 
-    /** The policy overrides the argument, as in RabbitMQ, and both override the leader's setting. Empty: none. */
+    /**
+     * Returns the name of a queue's placement tag; empty if it has none. The policy overrides the argument, as in
+     * RabbitMQ, and both override the setting of the leader's node.
+     */
     public static String of(FieldTable arguments, EffectivePolicy policy, NodeTags leader) {
         return Objects.requireNonNullElse(
                 policy.text(POLICY_KEY), Objects.requireNonNullElse(arguments.text(ARGUMENT), leader.placementTag()));
@@ -37,7 +41,10 @@ public final class PlacementTag {
         }
     }
 
-    /** A node that was alone so far may have such a policy although its cluster's catalog version is still low. */
+    /**
+     * Refuses an older node if a policy sets a placement tag. A formerly standalone node may have such a policy
+     * although its catalog version is still low.
+     */
     public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ZONES
                 && catalog.vhosts().stream()

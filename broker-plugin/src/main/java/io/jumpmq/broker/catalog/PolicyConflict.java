@@ -65,7 +65,10 @@ public record PolicyConflict(
         return conflicts;
     }
 
-    /** Operators often set policies before applications declare their queues, and equal patterns are sure to conflict. */
+    /**
+     * Returns the conflicts among policies with the same pattern, even if no object matches it yet. Operators often set
+     * policies before applications declare their queues.
+     */
     private static List<PolicyConflict> ofOnePattern(List<Policy> policies) {
         List<PolicyConflict> conflicts = new ArrayList<>();
         for (Target kind : KINDS) {
@@ -81,7 +84,10 @@ public record PolicyConflict(
         return conflicts;
     }
 
-    /** A policy that has only queue keys has no effect on an exchange, and vice versa. */
+    /**
+     * Whether a policy has a key that affects this kind of object. Queue keys have no effect on an exchange, and vice
+     * versa.
+     */
     private static boolean hasEffect(Policy policy, Target kind) {
         return policy.definition().keySet().stream().anyMatch(key -> IgnoredSettings.inPolicy(key, kind) == null);
     }

@@ -151,8 +151,8 @@ public final class QueueArguments {
     }
 
     /**
-     * A negative limit means unlimited. The other of argument and policy then applies, but the server's default does
-     * not.
+     * Returns the lower of the argument's and the policy's delivery limit. A negative value means unlimited: it yields
+     * to a limit from the other source, but overrides the server's default.
      */
     private OptionalInt deliveryLimit(boolean hasDeadLetterExchange) {
         OptionalLong argument = given.integer(DELIVERY_LIMIT);
@@ -164,7 +164,10 @@ public final class QueueArguments {
         return OptionalInt.of(limit < 0 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, limit));
     }
 
-    /** A policy may name any time; it is cut to the argument's maximum, so that a deadline cannot overflow. */
+    /**
+     * Returns the consumer timeout. A policy's value is capped at the argument's maximum, so that a deadline cannot
+     * overflow.
+     */
     private OptionalLong consumerTimeout() {
         OptionalLong millis = bound("consumer-timeout", given.number("x-consumer-timeout", MAX_MILLIS));
         return millis.orElse(0) > MAX_MILLIS ? OptionalLong.of(MAX_MILLIS) : millis;
@@ -233,8 +236,8 @@ public final class QueueArguments {
     }
 
     /**
-     * At-least-once dead-lettering needs {@code reject-publish}, as in RabbitMQ, because {@code drop-head} could not
-     * free any space.
+     * Whether dead-lettering is at-least-once. That needs {@code reject-publish}, as in RabbitMQ, because {@code
+     * drop-head} could not free any space.
      */
     private boolean atLeastOnce() {
         String asked = given.text("x-dead-letter-strategy");

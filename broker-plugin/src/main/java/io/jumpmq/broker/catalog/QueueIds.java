@@ -5,13 +5,14 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Chooses queue ids that spread over the event loops. Every node runs a queue on the loop {@code id % loops}, so with
- * consecutive ids, shards that are each declared with three retry queues would use every fourth loop.
+ * Chooses queue ids that spread the queues over the event loops. Every node runs a queue on the loop {@code id %
+ * loops}. With consecutive ids, an application that declares three retry queues after each work queue would put its
+ * work queues on every fourth loop only.
  *
- * <p>Queues whose names differ only in digits form a series. Its ids are consecutive modulo the usual numbers of
- * cores, so it takes all loops in turn. For other queues, some ids are skipped irregularly.
+ * <p>Queues whose names differ only in digits form a series. The ids of a series are consecutive modulo the usual
+ * numbers of cores, so its queues use all loops in turn. For other queues, some ids are skipped irregularly.
  *
- * <p>The choice depends only on the existing queues and the highest id. For the catalog's loop.
+ * <p>The choice depends only on the existing queues and the highest id. Use it on the catalog's loop.
  */
 final class QueueIds {
     /** A multiple of 1 to 10, 12, 14, 16, 18, 20, 24, 32, 36, 48, 64, 72 and 96. */
@@ -51,7 +52,10 @@ final class QueueIds {
         return new Entry(seriesOf(queue.vhost(), queue.name()), queue.id());
     }
 
-    /** A collision only merges two series. */
+    /**
+     * Hashes a queue's name without its digits, which identifies its series. A collision is harmless: it only merges
+     * two series.
+     */
     private static int seriesOf(String vhost, String name) {
         return name.chars().filter(c -> c < '0' || c > '9').reduce(vhost.hashCode(), (hash, c) -> 31 * hash + c);
     }

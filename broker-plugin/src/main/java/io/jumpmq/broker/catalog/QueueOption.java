@@ -148,7 +148,10 @@ public enum QueueOption {
         return faults;
     }
 
-    /** A node ignores the options of later versions, so no node checks them while it is a member. */
+    /**
+     * Returns the options that all members support. Only these are validated, because an older member ignores the
+     * others.
+     */
     private static List<QueueOption> knownTo(ClusterRecord cluster) {
         return Stream.of(values())
                 .filter(option -> cluster.allKnow(option.version))

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue's entry in the catalog. */
 public final class QueueRecord implements Destination {
-    /** By their encoding: tables are also equal if their order or the width of a number differs. */
+    /**
+     * Shares identical argument tables between queues. It compares their encodings, because {@code equals} ignores the
+     * order of fields and the width of numbers.
+     */
     private static final Interner<FieldTable> ARGUMENTS = new Interner<>(table -> ByteBuffer.wrap(table.encoded()));
 
     private static final Interner<QueueSettings> SETTINGS = new Interner<>(settings -> settings);
@@ -36,7 +39,7 @@ public final class QueueRecord implements Destination {
     /** The queue's latest placement; null if it is still where it was declared. */
     private volatile Change.@Nullable Placement placed;
 
-    /** The bindings that lead here. For the catalog's loop. */
+    /** The bindings that have this queue as their destination. Only the catalog's loop uses them. */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>(0);
 
     private volatile @Nullable QueuePort port;
@@ -129,7 +132,7 @@ public final class QueueRecord implements Destination {
         return placed;
     }
 
-    /** Where the queue's messages are stored. For a replicated queue, this is the leader's site. */
+    /** The node and store id that hold the queue's messages. For a replicated queue, these are the leader's. */
     public QueueSite site() {
         Change.Placement where = placed;
         if (where instanceof Change.ReplicasChanged changed) {
@@ -276,7 +279,8 @@ public final class QueueRecord implements Destination {
     }
 
     /**
-     * Equality is by identity, but the hash is the same in each run, because a fanout reaches its queues in hash order.
+     * Hashes the same in every JVM run, although equality is by identity, because a fanout reaches its queues in hash
+     * order.
      */
     @Override
     public int hashCode() {

@@ -37,16 +37,16 @@ public final class Removal {
     }
 
     /**
-     * For deletions that a node's absence causes. No client has unbound anything, so a durable auto-delete exchange
-     * stays.
+     * Keeps durable auto-delete exchanges that lose their last binding. This is for deletions that a node's absence
+     * causes, where no client has unbound anything.
      */
     public static Removal keepingDurableExchanges() {
         return new Removal(exchange -> exchange.autoDelete() && !exchange.durable());
     }
 
     /**
-     * For deletions that a node's failure causes. The exchanges of temporary queues stay too: a client may have
-     * declared one again, and be waiting for this deletion to declare and bind its queue.
+     * Also keeps the auto-delete exchanges of temporary queues. This is for deletions that a node's failure causes: a
+     * reconnected client may have redeclared such an exchange, and be waiting to redeclare and bind its queue.
      */
     public static Removal keepingAwaitedExchanges() {
         return new Removal(keepingDurableExchanges()

@@ -13,11 +13,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds the queues whose replicas need attention, and counts queues per node, without a scan of all queues. A queue is removed before its
- * placement or policy changes, and added again afterwards. On the catalog's loop.
+ * Indexes queues by node and by the state of their replicas, so that finding or counting them needs no scan of all
+ * queues. A queue is removed before its placement or policy changes, and added again afterwards. Use it on the
+ * catalog's loop.
  */
 public final class ReplicaIndex {
-    /** A node gets no replica by reconciliation while this many are catching up on it. */
+    /** The controller adds no replica to a node while this many replicas are catching up on it. */
     public static final int CATCH_UPS_PER_NODE = 2;
 
     private static final Comparator<QueueRecord> BY_ID = Comparator.comparingLong(QueueRecord::id);
@@ -86,7 +87,7 @@ public final class ReplicaIndex {
         }
     }
 
-    /** A node has left the cluster, after its queues. */
+    /** Removes a node that has left the cluster. Its queues must have been removed first. */
     void forget(NodeId node) {
         nodes.computeIfPresent(node, (unused, its) -> its.leaderCounts + its.replicas == 0 ? null : its);
     }
@@ -110,7 +111,10 @@ public final class ReplicaIndex {
         return on(node).replicas;
     }
 
-    /** How many more replicas may begin to catch up on a node. One whose leader is out of reach does not count. */
+    /**
+     * How many more replicas may begin to catch up on a node. A replica whose leader is unreachable does not count
+     * towards the limit.
+     */
     public int freeCatchUps(NodeId node, NodeAvailability availability) {
         long catchingUp = on(node).outOfSync.stream()
                 .map(queue -> Objects.requireNonNull(queue.replicas()))
@@ -121,7 +125,7 @@ public final class ReplicaIndex {
         return CATCH_UPS_PER_NODE - (int) catchingUp;
     }
 
-    /** The queues that this node leads and is to hand over. */
+    /** The queues that this node leads and for which a leader transfer is pending. */
     public Collection<QueueRecord> handingOver(NodeId node) {
         return Collections.unmodifiableSet(on(node).handingOver);
     }

@@ -14,7 +14,10 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
     public enum Kind {
         /** The replica has flushed every safe record, and the leader waits for it from now on. */
         ADD_IN_SYNC,
-        /** The replica is slow, full or unreachable, or a candidate that the leader does without. Skipped if fewer than the minimum would stay in sync. */
+        /**
+         * Removes a replica from the in-sync set because it is slow, full or unreachable, or dismisses a candidate that
+         * the leader no longer needs. Skipped if fewer than the minimum would stay in sync.
+         */
         REMOVE_IN_SYNC,
         /** The leader has resigned, and this replica, which is in sync, is to lead. */
         HAND_OVER,
@@ -24,9 +27,15 @@ public record ReplicaRequest(String vhost, String name, long queueId, long versi
         GROW,
         /** From the controller: the target of a move has been down for too long. */
         CANCEL_MOVE,
-        /** From a candidate that {@linkplain ReplicaSet#mayElect may ask}: it has waited long enough for the others. */
+        /**
+         * From a {@linkplain ReplicaSet#mayElect restarted replica} that has waited long enough for the others: elect a
+         * leader among the replicas that are up.
+         */
         ELECT,
-        /** From the controller: this replica is the preferred leader, and its node has been available for long enough. */
+        /**
+         * From the controller: transfer the leadership back to this replica, the preferred leader, whose node has been
+         * available for long enough.
+         */
         RETURN_LEAD
     }
 

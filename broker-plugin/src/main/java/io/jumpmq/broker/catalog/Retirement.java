@@ -3,14 +3,14 @@ package io.jumpmq.broker.catalog;
 import java.util.List;
 
 /**
- * A queue has left a ring, and its leader moves its messages to their keys' new queues. Until the queue is empty, its former
- * keys take a <i>detour</i> through it, so that no newer message overtakes the backlog.
+ * The retirement of a queue: it has left a ring, and its leader moves its messages to their keys' new queues. Until the
+ * queue is empty, its former keys take a <i>detour</i> through it, so that no newer message overtakes the backlog.
  *
  * @param ringEpoch the ring's epoch after the queue left
- * @param epoch publishes on the detour carry this {@linkplain QueueRecord#epoch epoch}. The queue refuses them once it has a
- *     higher one
- * @param bucketCount the number of buckets that the ring had with the queue
- * @param buckets those that the queue owned, ascending; none if there is no detour
+ * @param epoch publishes on the detour carry this {@linkplain QueueRecord#epoch epoch}. The queue refuses them once it
+ *     has a higher one
+ * @param bucketCount the number of buckets that the ring had before the queue left
+ * @param buckets the buckets that the queue owned, ascending; empty if there is no detour
  */
 public record Retirement(
         String exchange,

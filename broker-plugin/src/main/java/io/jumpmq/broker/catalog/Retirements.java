@@ -22,7 +22,7 @@ public final class Retirements {
         return isEmpty() ? null : byQueue.get(queue.id());
     }
 
-    /** Those of one ring, the oldest first. */
+    /** The retirements of one ring, the oldest first. */
     public List<Retirement> of(String exchange) {
         return byQueue.values().stream()
                 .filter(one -> one.exchange().equals(exchange))
@@ -30,13 +30,20 @@ public final class Retirements {
                 .toList();
     }
 
-    /** The epoch that a ring's publishes to a queue carry. */
+    /**
+     * The epoch that publishes from a ring carry to this queue: that of its detour if it has one, and otherwise its
+     * own.
+     */
     public long routeEpoch(QueueRecord queue) {
         Retirement running = of(queue);
         return running != null && running.hasDetour() ? running.epoch() : queue.epoch();
     }
 
-    /** @param next null if the queue's retirement ends */
+    /**
+     * Sets a queue's retirement, and updates the ring's detours.
+     *
+     * @param next null if the queue's retirement ends
+     */
     void set(VirtualHost vhost, String exchange, QueueRecord queue, @Nullable Retirement next) {
         byQueue.compute(queue.id(), (id, last) -> next);
         List<Detour> detours = of(exchange).stream()

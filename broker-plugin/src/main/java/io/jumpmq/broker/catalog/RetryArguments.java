@@ -6,7 +6,10 @@ import java.util.Locale;
 
 /** Reads the options for delayed retries and for the delivery limit. */
 final class RetryArguments {
-    /** Without a multiplier the maximum defaults to the minimum, as in RabbitMQ. That would cancel a multiplier. */
+    /**
+     * The default maximum delay if a multiplier is set. Otherwise the maximum defaults to the minimum, as in RabbitMQ,
+     * which would leave a multiplier without effect.
+     */
     private static final long DEFAULT_EXPONENTIAL_MAX_MILLIS = 3_600_000;
 
     private RetryArguments() {}
@@ -32,12 +35,13 @@ final class RetryArguments {
             atLimit = ElasticType.onDeliveryLimit(hasDeadLetterExchange);
         }
         boolean pauses = declared.elastic() && "pause".equals(atLimit);
-        // The retry types failed and returned exist to tell a reject from a nack.
+        // A nack counts as a failure only with the retry type "all". The types "failed" and "returned" must distinguish
+        // it from a reject.
         boolean failsNacks = hasElasticType && type == RetrySettings.Type.ALL;
         return new RetrySettings(type, min, max, multiplier, pauses, failsNacks);
     }
 
-    /** No argument or user policy can set a delay below the minimum of an operator policy. */
+    /** Returns the minimum delay of the operator policy, or 0. No argument or user policy can set a lower delay. */
     private static long operatorsFloor(EffectivePolicy policy) {
         Policy operator = policy.operatorPolicy();
         return operator != null && operator.definition().get("delayed-retry-min") instanceof Long millis ? millis : 0;
@@ -48,7 +52,7 @@ final class RetryArguments {
         return retry.isEnabled() && retry.maxMillis() < retry.minMillis();
     }
 
-    /** Whether a queue has only a part of what delayed retry needs, and is not disabled on purpose. */
+    /** Whether a queue has only some of the settings that delayed retry needs, and retry is not explicitly disabled. */
     static boolean isIncomplete(QueueRecord queue) {
         return !queue.settings().retry().isEnabled()
                 && !"disabled".equals(QueueOption.RETRY_TYPE.value(queue.arguments(), queue.policy()));

@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * @param entrances the queue, and the exchanges that lead to it
  */
 public record RingKey(OptionalLong hash, Set<Destination> entrances) {
-    /** A header of another type may have this text, and RabbitMQ's algorithm hashes the type too. */
+    /**
+     * Matches keys that may be the text of a number or boolean header. RabbitMQ's algorithm hashes the type too, so
+     * their hash is uncertain.
+     */
     private static final Pattern MAY_BE_TYPED = Pattern.compile("-?[0-9][0-9.E-]*|true|false");
 
-    /** Creates it from a key as the queue's key listing shows it. */
+    /** Creates a ring key from the bytes that the queue's key listing shows. */
     public static RingKey of(ConsistentHashRouter ring, QueueRecord queue, Set<Destination> entrances, byte[] key) {
         ElasticSettings elastic = queue.settings().elastic();
         KeySource source = ring.source();
@@ -46,7 +49,7 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
         return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
     }
 
-    /** Stands for all keys of a queue. On the catalog's loop. */
+    /** Returns a wildcard that stands for all keys of a queue. Call it on the catalog's loop. */
     public static RingKey anyOf(QueueRecord queue) {
         return new RingKey(OptionalLong.empty(), entrancesOf(queue));
     }
@@ -75,7 +78,10 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
         return routes;
     }
 
-    /** Whether a change takes the key from its queue. Without a hash, any key that the queue loses may be this one. */
+    /**
+     * Whether a ring change may move the key away from its queue. If the hash is unknown, any key that the queue loses
+     * may be this one.
+     */
     public boolean mayLeave(RingChange<RingMember> change) {
         return mayLeave(hash, this::leadsHere, change);
     }
@@ -97,7 +103,7 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
                 && !before.equals(change.after().destinationOf(hash.getAsLong()));
     }
 
-    /** Whether a change certainly gives the key to no other destination than before, or to its own queue. */
+    /** Whether a ring change certainly leaves the key at its previous destination, or moves it to its own queue. */
     public boolean staysOrReturns(RingChange<RingMember> change) {
         if (hash.isEmpty()) {
             return false;

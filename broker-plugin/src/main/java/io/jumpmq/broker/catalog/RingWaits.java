@@ -35,10 +35,10 @@ public final class RingWaits {
     private final Map<Long, Set<RingWait>> byLosing = new ConcurrentHashMap<>();
     private final Map<Long, Set<RingWait>> byGaining = new ConcurrentHashMap<>();
 
-    /** See {@link #followsTimeout}. A snapshot omits them, so no decision may read them. */
+    /** See {@link #followsTimeout}. Snapshots omit this set, so no catalog decision may depend on it. */
     private final Set<RingWait> followingTimeout = new ConcurrentSkipListSet<>(OLDEST_FIRST);
 
-    /** By exchange and by the ring's epoch. */
+    /** The recorded losses of order, by exchange name and ring epoch. */
     private final Map<String, NavigableMap<Long, LostOrder>> lostOrders = new ConcurrentSkipListMap<>();
 
     /** The queues that have an epoch, by id. */
@@ -63,7 +63,7 @@ public final class RingWaits {
         return Collections.unmodifiableSet(byLosing.getOrDefault(queueId, Set.of()));
     }
 
-    /** A copy of the waits in which this queue lost keys to other queues. */
+    /** A copy of the waits in which this queue lost keys, without those of a change that emptied the ring. */
     public List<RingWait> awaitedOf(long queueId) {
         return ofQueue(queueId).stream().filter(RingWait::isAwaited).toList();
     }
@@ -109,7 +109,10 @@ public final class RingWaits {
         return chain;
     }
 
-    /** The oldest waits go first, so a queue's first visit finds all of its waits that belong to the chain. */
+    /**
+     * Adds the waits that are chained to {@code root}. It visits the oldest first, so one visit per queue finds all of
+     * that queue's waits in the chain.
+     */
     private void extend(Set<RingWait> chain, RingWait root) {
         Set<Long> visited = new HashSet<>();
         Queue<RingWait> pending = new PriorityQueue<>(OLDEST_FIRST);
@@ -129,7 +132,10 @@ public final class RingWaits {
         return followingTimeout.contains(ringWait);
     }
 
-    /** The recent changes in which a ring gave up order, the newest first. Each has the first wait that it gave up. */
+    /**
+     * The recent changes of a ring that may have broken key order, the newest first. Each entry describes the first
+     * wait that was abandoned.
+     */
     public List<LostOrder> lostOrders(String exchange) {
         NavigableMap<Long, LostOrder> lost = lostOrders.get(exchange);
         return lost == null ? List.of() : List.copyOf(lost.descendingMap().values());
@@ -149,7 +155,7 @@ public final class RingWaits {
         long ofQueues = queues.values().stream().mapToLong(QueueRecord::epoch).reduce(0, Math::max);
         return byLosing.keySet().stream()
                 .filter(id ->
-                        !queues.containsKey(id)) // Any other queue has the epoch of its last wait, or a later one.
+                        !queues.containsKey(id)) // An existing queue's epoch already covers its waits.
                 .flatMap(id -> ofQueue(id).stream())
                 .mapToLong(RingWait::epoch)
                 .reduce(ofQueues, Math::max);
@@ -161,7 +167,10 @@ public final class RingWaits {
         ringWait.gaining().forEach(id -> add(byGaining, id, ringWait));
     }
 
-    /** Ends a queue's waits in a range of epochs. Returns the ids of the queues whose gates this moves. */
+    /**
+     * Ends a queue's waits in a range of epochs. Returns the ids of the waiting queues that may now deliver more
+     * messages.
+     */
     Set<Long> end(long queueId, long firstEpoch, long lastEpoch) {
         Set<Long> released = new LinkedHashSet<>();
         for (RingWait ringWait : ofQueue(queueId)) {

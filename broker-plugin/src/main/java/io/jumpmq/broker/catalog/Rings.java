@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  * It changes no state.
  */
 public final class Rings {
-    /** Leaves so many epochs below {@link Ring#MAX_EPOCH} that a restored ring can never use them up. */
+    /**
+     * The highest epoch that an imported ring may have. It is far enough below {@link Ring#MAX_EPOCH} that later
+     * changes never reach that.
+     */
     private static final long MAX_RESTORED_EPOCH = Ring.MAX_EPOCH / 2;
 
     /** The space for history in a catalog snapshot: for all rings together, and for one ring. */
@@ -57,8 +60,8 @@ public final class Rings {
     private record ExchangeName(String vhost, String name) {}
 
     /**
-     * Returns the changes with a history entry before the first change of each ring, and with the time set in each loss
-     * of order.
+     * Returns the changes with a history entry inserted before the first change of each ring, and with the time set in
+     * each {@link LostOrder}.
      */
     public static List<Change> noted(List<Change> changes, Catalog catalog, long atMillis, String user) {
         List<Change> all = new ArrayList<>();
@@ -209,7 +212,7 @@ public final class Rings {
     }
 
     /**
-     * Builds a ring from runs of buckets.
+     * Builds a ring from a run-length encoded bucket array.
      *
      * @throws AmqpException if a destination does not exist, the algorithm differs, or a limit is exceeded
      */

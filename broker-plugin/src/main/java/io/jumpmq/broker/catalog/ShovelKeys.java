@@ -197,7 +197,10 @@ final class ShovelKeys {
         return Boolean.TRUE.equals(value);
     }
 
-    /** Some languages write an empty object as an empty array. */
+    /**
+     * Returns a key's JSON object; empty if it is absent. An empty array is accepted too, since some languages write an
+     * empty object that way.
+     */
     private FieldTable table(String key) {
         Object value = get(key);
         if (value instanceof FieldTable nested) {

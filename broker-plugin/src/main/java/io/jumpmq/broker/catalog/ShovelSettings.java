@@ -28,10 +28,10 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
     }
 
     /**
-     * What both ends have. An end never has both a queue and an exchange.
+     * The settings that source and destination have in common. An end never has both a queue and an exchange.
      *
      * @param protocol {@code amqp091} or {@code local}
-     * @param uris alternatives; at least one
+     * @param uris alternative addresses; at least one
      * @param exchangeKey the binding key at the source, and the routing key at the destination
      * @param queueArguments for the declaration of a missing queue
      * @param isPredeclared whether the shovel declares nothing at this end

@@ -14,7 +14,7 @@ public final class SiteIds {
     private SiteIds() {}
 
     /**
-     * The ids of all sites where queues have messages, read from the changes of a {@linkplain Catalog#snapshot
+     * Returns all ids under which queues store messages, read from the changes of a {@linkplain Catalog#snapshot
      * snapshot}.
      */
     public static Set<Long> in(Iterable<Change> catalog) {
@@ -22,8 +22,8 @@ public final class SiteIds {
     }
 
     /**
-     * As above, without the replicas of other nodes. A queue's first replicas share one id, so a node needs this to
-     * tell that its own was dropped.
+     * As above, without the replicas of other nodes. A queue's initial replicas share one id, so only this shows a node
+     * that its own replica was dropped.
      *
      * @param node null to keep the replicas of all nodes
      */

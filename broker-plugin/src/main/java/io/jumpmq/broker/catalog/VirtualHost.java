@@ -98,12 +98,12 @@ public final class VirtualHost {
         return tracedBy;
     }
 
-    /** The unfinished changes of its ordered rings. */
+    /** The unfinished ring waits of its ordered rings. */
     public RingWaits ringWaits() {
         return ringWaits;
     }
 
-    /** The queues that have left its rings and are passing their backlogs on. */
+    /** The queues that have left its rings and are moving their remaining messages to other queues. */
     public Retirements retirements() {
         return retirements;
     }
@@ -293,12 +293,12 @@ public final class VirtualHost {
         private final boolean counts;
         private boolean mayRepeat;
 
-        // The ordered rings that the last message passed, and what each chose: null if it is empty.
+        // The ordered rings that the last message passed, and the destination that each chose; null for an empty ring.
         private final List<String> orderedRings = new ArrayList<>(0);
         private final List<@Nullable Destination> chosen = new ArrayList<>(0);
         private @Nullable Retirements retirements;
 
-        /** For a message's first routing, which rings count in their statistics. */
+        /** Creates buffers for the first routing of messages, which rings count in their statistics. */
         public Routing() {
             this(true);
         }
@@ -307,7 +307,10 @@ public final class VirtualHost {
             this.counts = counts;
         }
 
-        /** For messages that were routed before, here or on a router: rings do not count them again. */
+        /**
+         * Creates buffers for messages that were routed before, here or on a router, so that rings do not count them
+         * again.
+         */
         public static Routing uncounted() {
             return new Routing(false);
         }
@@ -317,7 +320,7 @@ public final class VirtualHost {
             return queues;
         }
 
-        /** As {@link #queues}, for code outside the path of every message. */
+        /** As {@link #queues}, for code that is not on the hot path. */
         public Stream<QueueRecord> queueStream() {
             return IntStream.range(0, queues.size()).mapToObj(queues::get);
         }
@@ -338,7 +341,10 @@ public final class VirtualHost {
             return index < 0 ? null : orderedRings.get(index);
         }
 
-        /** The epoch that the last message carries to a queue that an ordered ring chose. */
+        /**
+         * The {@linkplain QueueRecord#epoch queue epoch} to send with the last message to a queue that an ordered ring
+         * chose.
+         */
         public long epochOf(QueueRecord queue) {
             return retirements == null ? queue.epoch() : retirements.routeEpoch(queue);
         }
@@ -400,7 +406,10 @@ public final class VirtualHost {
         }
     }
 
-    /** A detour is ordered on every ring, because its queue refuses the publishes that arrive while it ends. */
+    /**
+     * Whether a ring has routed the message to a retiring queue. Such a route is treated as ordered on any ring,
+     * because the queue refuses the publishes that arrive while its detour ends.
+     */
     private boolean isDetour(ExchangeRecord exchange, @Nullable Destination destination) {
         return destination instanceof QueueRecord queue && retirements.of(queue) != null && exchange.hasRing();
     }

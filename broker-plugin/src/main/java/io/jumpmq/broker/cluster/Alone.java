@@ -56,7 +56,7 @@ record Alone(Member member, Incarnation incarnation) implements Cluster {
 
     @Override
     public void answerWith(Respondent respondent) {
-        // No other member can send a question.
+        // There is no other member that could send a request.
     }
 
     private static <R> CompletableFuture<R> refused() {

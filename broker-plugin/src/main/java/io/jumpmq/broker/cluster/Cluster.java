@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** The nodes that share one catalog, as operators see and change them. Thread-safe. */
 public interface Cluster {
-    /** Further members are learners. */
+    /** The most members that have a vote. Further members are learners. */
     int MAX_VOTERS = 5;
 
     /** Returns the cluster of a standalone node. */
@@ -38,11 +38,11 @@ public interface Cluster {
 
     /**
      * Removes a member permanently, with its vote, its queues and its exclusive objects, without asking it. If the
-     * member is this node, it first hands over its leads.
+     * member is this node, it first transfers the leadership of its queues.
      */
     CompletableFuture<Void> forget(NodeId member);
 
-    /** How many frames and extensions other nodes have sent that only later versions know. */
+    /** The number of received frames and extensions that were ignored because only later versions know them. */
     long ignoredExtensions();
 
     /** Makes another voter the catalog's leader. */

@@ -9,10 +9,10 @@ package io.jumpmq.broker.cluster;
  */
 public record RouterState(
         String name, Health health, String region, String version, String address, long appliedIndex, long lag) {
-    /** What gossip says about it. */
+    /** A router's health, according to gossip. */
     public enum Health {
         ALIVE,
-        /** It has missed a probe, or reaches a node while no gossip reaches it. */
+        /** The router has missed a probe, or it can reach a node but gossip cannot reach it. */
         SUSPECT,
         DOWN
     }

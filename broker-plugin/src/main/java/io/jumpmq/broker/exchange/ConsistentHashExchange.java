@@ -94,7 +94,10 @@ public final class ConsistentHashExchange implements ExchangeType {
     public static final class ConsistentHashRouter implements Router {
         private volatile Ring<RingMember> ring;
 
-        /** The oldest first. A detour is set before its queue leaves the ring, so read them after the ring. */
+        /**
+         * The detours of retiring queues, the oldest first. A detour is set before its queue leaves the ring, so read
+         * this field after the ring.
+         */
         private volatile List<Detour> detours = List.of();
 
         private final HashAlgorithm algorithm;
@@ -124,12 +127,12 @@ public final class ConsistentHashExchange implements ExchangeType {
             return ring.state();
         }
 
-        /** Messages that came while the ring was empty. */
+        /** Counts the messages that arrived while the ring was empty. */
         public EpochCounter unroutable() {
             return unroutable;
         }
 
-        /** The waits after ordered changes that this node has ended by their timeout. */
+        /** Counts the ring waits that this node has ended because they timed out. */
         public LongAdder timeouts() {
             return timeouts;
         }
@@ -139,7 +142,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             return retiredMessages;
         }
 
-        /** For the catalog's loop. */
+        /** Replaces the detours of retiring queues. Call it on the catalog's loop. */
         public void setDetours(List<Detour> oldestFirst) {
             detours = List.copyOf(oldestFirst);
         }
@@ -364,9 +367,10 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /**
-         * Where a key goes next; null if nowhere.
+         * Returns the destination of a hash: a retiring queue whose detour covers it, or else the ring's choice; null
+         * if there is none.
          *
-         * @param afterEpoch only the detours that began after this epoch count
+         * @param afterEpoch only the detours that began after this ring epoch count
          */
         public @Nullable Destination destinationOf(long hash, long afterEpoch) {
             RingMember member = ring.state().destinationOf(hash);
@@ -376,7 +380,7 @@ public final class ConsistentHashExchange implements ExchangeType {
                 }
             }
             Destination destination = member == null ? null : member.destination();
-            // A queue may have been unbound, deleted and collected since this thread read the ring.
+            // Retry if the queue was unbound, deleted and garbage-collected since this thread read the ring.
             return destination instanceof Gone ? destinationOf(hash, afterEpoch) : destination;
         }
 

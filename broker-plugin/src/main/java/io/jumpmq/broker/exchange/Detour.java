@@ -6,11 +6,12 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The keys that still go to a queue that has left a ring, until it has passed its backlog on.
+ * The buckets whose keys are still routed to a retiring queue, which has left the ring, until it has moved its backlog
+ * to the other queues.
  *
  * @param ringEpoch the ring's epoch after the queue left
- * @param bucketCount the number of buckets that the ring had with the queue
- * @param buckets those that the queue owned, ascending
+ * @param bucketCount the number of buckets that the ring had before the queue left
+ * @param buckets the buckets that the queue owned, ascending
  */
 public record Detour(Destination queue, long ringEpoch, int bucketCount, List<Integer> buckets) {
     boolean takes(HashAlgorithm algorithm, long hash) {

@@ -2,5 +2,5 @@ package io.jumpmq.broker.exchange;
 
 import io.jumpmq.plugin.Destination;
 
-/** A queue or exchange that was deleted, as a ring's history names it. */
+/** A placeholder for a deleted queue or exchange in a ring's history. */
 public record Gone(boolean isQueue, String name) implements Destination {}

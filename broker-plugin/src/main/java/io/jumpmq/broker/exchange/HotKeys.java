@@ -26,7 +26,7 @@ public final class HotKeys {
     private final long fadeAt;
     private long sampled;
 
-    /** The count of the keys that were evicted last. */
+    /** The counter value that the most recently evicted keys had. */
     private long evicted;
 
     /**
@@ -55,7 +55,7 @@ public final class HotKeys {
         this(1 << 16);
     }
 
-    /** Halves its counts whenever they add up to {@code fadeAt}. */
+    /** Creates a sketch that halves its counts whenever they add up to {@code fadeAt}. */
     public HotKeys(long fadeAt) {
         this.fadeAt = fadeAt;
     }

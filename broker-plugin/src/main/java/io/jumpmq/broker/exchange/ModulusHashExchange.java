@@ -24,7 +24,8 @@ public final class ModulusHashExchange implements ExchangeType {
 
     @Override
     public Router create(NewExchange exchange) {
-        // The broker never caches the route of a message that has CC or BCC keys.
+        // Routes may be cached although CC and BCC keys are hashed too, because the broker never caches the route of a
+        // message that has them.
         return new OneBindingRouter((message, bindings) -> ModulusHash.bucket(keys(message), bindings), true);
     }
 

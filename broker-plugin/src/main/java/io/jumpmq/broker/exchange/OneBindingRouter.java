@@ -55,7 +55,10 @@ final class OneBindingRouter implements Router {
         return mayRepeat;
     }
 
-    /** Only a plugin of the same name can have left a state. It was removed, and the bindings are all that this router needs. */
+    /**
+     * Ignores the snapshot, which can only come from a removed plugin of the same name. This router needs only its
+     * bindings.
+     */
     @Override
     public void restore(byte[] snapshot, DestinationNames names) {}
 }

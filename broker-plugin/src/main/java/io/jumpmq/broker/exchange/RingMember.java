@@ -45,7 +45,10 @@ public final class RingMember {
         return Objects.requireNonNullElse(left.destination.get(), left.gone);
     }
 
-    /** The ring's current state no longer has this member. On the catalog's loop. */
+    /**
+     * Records that this member has left the ring, and makes its reference to the destination weak. Call it on the
+     * catalog's loop.
+     */
     void leave() {
         Destination destination = destination();
         past = new Past(new WeakReference<>(destination), new Gone(destination.isQueue(), destination.name()));

@@ -13,7 +13,10 @@ final class SharedHotKeys {
 
     private final HotKeys keys = new HotKeys();
 
-    /** Each is guarded by itself; that lock comes before the lock of the keys. */
+    /**
+     * The sample buffers of all loops. Each is guarded by its own lock, which is taken before the lock of the shared
+     * sketch.
+     */
     private final List<List<HotKeys.Key>> buffers = new CopyOnWriteArrayList<>();
 
     @SuppressWarnings("ThreadLocalUsage") // One buffer per exchange and loop.
@@ -41,7 +44,7 @@ final class SharedHotKeys {
         }
     }
 
-    /** The keys, including all samples so far. Any thread. */
+    /** Returns the shared sketch after adding all buffered samples to it. Any thread may call it. */
     HotKeys current() {
         buffers.forEach(this::merge);
         return keys;

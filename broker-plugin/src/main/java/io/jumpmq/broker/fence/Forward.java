@@ -18,7 +18,7 @@ final class Forward implements Publication.Settlement {
     private final RouteFence fence;
     private final Publication publication;
 
-    /** Its place in the order of the fence's messages. */
+    /** The message's sequence number in its fence. */
     final long number;
 
     /** The targets that have given their final answer in an earlier attempt, and must not get the message again. */
@@ -55,12 +55,19 @@ final class Forward implements Publication.Settlement {
                         .toArray(Target[]::new);
     }
 
-    /** Whether it is in flight to other queues, or by other epochs, than the current catalog gives. */
+    /**
+     * Whether the message is in flight to other queues, or with other queue epochs, than the current catalog would
+     * choose.
+     */
     boolean isMisrouted(Function<Message, Route> router) {
         return open > 0 && !Arrays.equals(targets, remaining(router.apply(message())));
     }
 
-    /** @param version the route's version, to which each target adds its own epoch */
+    /**
+     * Sends the message to these targets.
+     *
+     * @param version the route's version, to which each target adds its own epoch
+     */
     void sendTo(Target[] newTargets, RouteVersion version, Loop loop) {
         targets = newTargets;
         open = targets.length;

@@ -6,7 +6,10 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.RouteVersion;
 
-/** A node's catalog. It receives every change without asking, so to catch up is to wait. */
+/**
+ * The route source of a node: its own catalog. A node receives every change without asking, so it catches up just by
+ * waiting.
+ */
 public record NodeRoutes(CatalogActor commands) implements RouteSource {
     /** Equal to the time that publishes wait for a failover. */
     private static final long TIMEOUT_MILLIS = 30_000;

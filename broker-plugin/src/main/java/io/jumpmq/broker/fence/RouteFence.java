@@ -49,7 +49,9 @@ public final class RouteFence {
 
     private State state = State.OPEN;
 
-    /** The catalog of this version routes the messages in flight as they were sent. */
+    /**
+     * The latest catalog version that is known to route the messages in flight to the queues that they were sent to.
+     */
     private long version = RouteSource.CHANGING;
 
     private long round;
@@ -59,10 +61,12 @@ public final class RouteFence {
     /** The messages below this number arrived before the last catch-up began. */
     private long caughtUpBelow;
 
-    /** Whether no catch-up has ended that began after the last refusal. */
+    /** Whether a queue has refused a route, and no catch-up that began after that refusal has finished yet. */
     private boolean isOutdated;
 
     /**
+     * Creates a fence.
+     *
      * @param router finds a message's route by the current catalog
      * @param heldBytes receives each change of the footprint of the held messages
      */
@@ -225,7 +229,7 @@ public final class RouteFence {
         advance();
     }
 
-    /** The publisher gets its answer in a call of its own, since it may publish again. */
+    /** Answers the publisher in a separate call, since the publisher may react by publishing again. */
     private void finish(Forward forward) {
         unanswered.take(forward.number);
         loop.send(loop, Forward::finish, forward);

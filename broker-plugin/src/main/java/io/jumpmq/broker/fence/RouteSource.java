@@ -8,13 +8,22 @@ public interface RouteSource {
     /** The {@link #version} while a change is partly applied. */
     long CHANGING = -1;
 
-    /** A {@link Route} is valid if it has this version after it was found. */
+    /**
+     * The catalog's routing version. A {@link Route} is valid if this still equals the route's version after the route
+     * was computed.
+     */
     long version();
 
-    /** Whether the catalog may lack a change that has been answered, as a router's may. Then every route needs a check. */
+    /**
+     * Whether this copy of the catalog may lack a change that a client has already seen confirmed, as on a router.
+     * Queues must then check every route.
+     */
     boolean mayLag();
 
-    /** See {@code RouteVersion.routedAt}. To be read before the {@link #version} that validates a route. */
+    /**
+     * The log index to send as {@code RouteVersion.routedAt}. Read it before the {@link #version} that validates a
+     * route.
+     */
     long index();
 
     /** A new {@code RouteVersion.round}. */

@@ -6,16 +6,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory for all connections' buffers in one direction. A connection asks before its buffers grow, and waits if it is refused.
+ * The memory for all connections' buffers in one direction. A connection asks before its buffers grow, and waits if it
+ * is refused.
  *
  * <ul>
- *   <li>While the shared memory lasts, all connections proceed at once.
- *   <li>The others wait in a line. The first of them, the leader, may exceed the shared memory until its message is complete, so
- *       connections with partial messages cannot deadlock.
- *   <li>Small buffers have a reserve above the shared memory, so large messages do not delay small ones.
- *   <li>While connections wait, one that holds memory without making progress has {@linkplain Account#stalls stalled}.
- *   <li>Buffers can also grow without permission, for example by the read that precedes a refusal. That has a {@linkplain
- *       Account#isBeyondLimit hard limit}.
+ * <li>While the shared memory lasts, all connections proceed at once.
+ * <li>After that, connections wait in FIFO order. The first of them, called the leader here, may exceed the shared
+ *     memory until its message is complete, so connections with partial messages cannot deadlock.
+ * <li>Small buffers have a reserve above the shared memory, so large messages do not delay small ones.
+ * <li>While connections wait, one that holds memory without making progress has {@linkplain Account#stalls stalled}.
+ * <li>Buffers can also grow without permission, for example by the read that precedes a refusal. That has a {@linkplain
+ *     Account#isBeyondLimit hard limit}.
  * </ul>
  */
 public final class BufferPool {
@@ -59,7 +60,7 @@ public final class BufferPool {
     private volatile @Nullable Account leader;
     private volatile boolean hasWaiters;
 
-    /** Neither limit includes what the leader holds. */
+    /** Creates a pool. The leader's memory counts towards neither limit. */
     BufferPool(Owner owner, long smallLimitBytes, long hardLimitBytes, int stallSeconds, Signal releases) {
         this.owner = owner;
         this.smallLimitBytes = smallLimitBytes;
@@ -105,17 +106,17 @@ public final class BufferPool {
         }
     }
 
-    /** What one connection holds. Belongs to its loop. */
+    /** The buffer memory of one connection. Only that connection's loop uses it. */
     public final class Account {
         private long bytes;
 
-        /** The part of {@link #heldBytes} that is this account's. Other loops read the leader's. */
+        /** This account's part of {@link #heldBytes}. Other loops read it while this account is the leader. */
         private volatile long reportedBytes;
 
         /** The usage that the last answer of {@link #mayTake} allows. */
         private long grantedBytes;
 
-        /** The request that put this account in the line; 0 while it is not in the line. */
+        /** The size of the refused request for which this account waits; 0 while it does not wait. */
         private long refusedBytes;
 
         /** Whether it has been allowed to exceed the shared memory as the leader. */
@@ -182,7 +183,7 @@ public final class BufferPool {
             return heldBytes.get() - reportedBytes - (first == null || first == this ? 0 : first.reportedBytes);
         }
 
-        /** Returns whether this account leads. */
+        /** Adds this account to the waiting ones, and returns whether it is the leader. */
         private boolean joinLine(long more) {
             hasAsked = true;
             if (refusedBytes == 0) {
@@ -220,7 +221,7 @@ public final class BufferPool {
             progressBytes += transferredBytes;
         }
 
-        /** The broker makes the client wait, so this second does not count towards a stall. */
+        /** Keeps the current second from counting towards a stall, because the broker itself makes the client wait. */
         public void excuse() {
             isExcused = true;
         }
@@ -250,7 +251,7 @@ public final class BufferPool {
                     && (isLeading || bytes > SMALL_BYTES || !hasRoom(SMALL_BYTES - bytes));
         }
 
-        /** The connection has ended, or has given up its buffers. */
+        /** Releases all memory of this account, because the connection has ended or has dropped its buffers. */
         public void release() {
             hold(0);
             leaveLine();

@@ -3,19 +3,21 @@ package io.jumpmq.broker.flow;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory for all connections' buffers. Input and output have separate {@linkplain BufferPool pools}, so unread deliveries never
- * keep a connection from being read. All sizes follow from one {@linkplain #limitBytes base limit}:
+ * The memory for all connections' buffers. Input and output have separate {@linkplain BufferPool pools}, so unread
+ * deliveries never keep a connection from being read. All sizes follow from one {@linkplain #limitBytes base limit}:
  *
  * <ul>
- *   <li>Input, which is partial frames, partial messages and open transactions, shares nine quarters of the limit while the node
- *       is below its watermark, and three eighths of it otherwise. A connection must leave as much of the larger amount free as it takes,
- *       up to a quarter of the limit. So large uploads, however slow, leave room for smaller ones.
- *   <li>Unwritten output shares the limit.
- *   <li>Complete messages that wait for an alarm to end may take half of it, and those of connections that have ended another half.
+ * <li>Input is partial frames, partial messages and open transactions. It shares 9/4 of the limit while the node is
+ *     below its watermark, and 3/8 of the limit otherwise. Above 3/8, a connection must leave as much free as it takes,
+ *     up to a quarter of the limit. So large uploads, however slow, leave room for smaller ones.
+ * <li>Unwritten output shares the limit.
+ * <li>Complete messages that wait for an alarm to end (<i>parked</i> messages) may take half of the limit, and those of
+ *     closed connections another half.
  * </ul>
  *
- * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of what message ids leave of it. So buffers
- * cannot sustain the memory alarm, which would keep open transactions from ever being committed.
+ * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of the part that deduplication
+ * ids do not use. So buffers alone cannot keep the memory alarm on, which would prevent open transactions from ever
+ * being committed.
  */
 public final class ConnectionMemory {
     private static final int INPUT_STALL_SECONDS = 10;
@@ -102,9 +104,10 @@ public final class ConnectionMemory {
     }
 
     /**
-     * Whether a blocked connection, which has {@linkplain #park parked} {@code ownBytes} of undecoded input, may park more of it. It must
-     * leave as much free as it takes. All such input gets only half of the parked memory, so it cannot keep {@link #mayPark} false, which
-     * would keep it from being decoded. Any thread.
+     * Whether a blocked connection, which has {@linkplain #park parked} {@code ownBytes} of undecoded input, may read
+     * and park more. It must leave as much free as it takes. Undecoded input may fill only half of the memory for
+     * parking; otherwise {@link #mayPark} could stay false, and the input would never be decoded. Any thread may call
+     * it.
      */
     public boolean mayReadAhead(long ownBytes, long more) {
         long headroom = ownBytes + more;
@@ -158,7 +161,10 @@ public final class ConnectionMemory {
         }
     }
 
-    /** During an alarm, a complete upload is parked and frees no memory. So parked messages limit the uploads. */
+    /**
+     * The rules for input buffers. Parked messages count against them, because during an alarm a complete message is
+     * parked and frees no memory.
+     */
     private final class Input extends Direction {
         @Override
         public boolean hasRoom(long usedBytes, long ownBytes, long more) {
@@ -167,7 +173,8 @@ public final class ConnectionMemory {
                 return true;
             }
             long headroom = Math.min(ownBytes + more, limitBytes / 4);
-            // The watermark needs the headroom twice, because the leader counts towards it and does not ask.
+            // Leave the headroom twice below the watermark, because the pool's leader also counts towards it and grows
+            // without asking.
             return after + headroom <= limitBytes / 4 * 9 && isBelowWatermark(more + 2 * headroom);
         }
 

@@ -112,7 +112,10 @@ public final class Credits {
             this.source = source;
         }
 
-        /** Read once per turn, because it depends on counters that other threads write. */
+        /**
+         * Returns the source's credit window. It is read once per turn, because it depends on counters that other
+         * threads write.
+         */
         private int window() {
             if (lastWindowTurn != loop.turns()) {
                 lastWindowTurn = loop.turns();
@@ -148,7 +151,10 @@ public final class Credits {
             return last;
         }
 
-        /** Open requests cover one window at most, so delayed grants slow many publishers as much as one. */
+        /**
+         * Requests credit for the bytes sent so far. Open requests cover at most one window, so delayed grants throttle
+         * many publishers as effectively as one.
+         */
         private void request() {
             isRequestDue = false;
             long upTo = Math.min(spent, granted + nominal(window()));
@@ -181,7 +187,9 @@ public final class Credits {
         return totalOutstanding > MAX_WINDOWS * nominal(window) ? 0 : window;
     }
 
-    /** The size by which requests are measured; it stays positive when an alarm closes the window. */
+    /**
+     * The window size that credit requests are based on. It stays positive when an alarm reduces the real window to 0.
+     */
     private static long nominal(int window) {
         return Math.max(window, CreditSource.LOCAL_WINDOW_BYTES);
     }

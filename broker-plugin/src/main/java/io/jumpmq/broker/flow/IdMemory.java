@@ -9,7 +9,10 @@ final class IdMemory {
     private int queues;
     private volatile long heldBytes;
 
-    /** The limit never falls: operators lower the budget to pause publishers, which then resend. */
+    /**
+     * Raises the limit to half of a new budget. It never lowers it: operators lower the budget to pause publishers,
+     * whose resends must still be deduplicated.
+     */
     synchronized void follow(long budgetBytes) {
         limitBytes = Math.max(limitBytes, budgetBytes / 2);
     }

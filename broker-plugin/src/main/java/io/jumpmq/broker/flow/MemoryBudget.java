@@ -7,13 +7,14 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory that messages may take, in queues and in {@linkplain ConnectionMemory connections}. Queues report what they hold in steps,
- * so that a message costs no shared counter. There are three levels: above the first, queues page out. Above the limit, publishers wait
- * until a tenth of it is free again. Above that lies a reserve for consumers.
+ * The memory that messages may take, in queues and in {@linkplain ConnectionMemory connections}. Queues report their
+ * usage in steps, so that a single message updates no shared counter. There are three levels. Above the paging
+ * threshold, queues page out. Above the limit (the watermark), publishers wait until a tenth of it is free again. Above
+ * the limit lies a reserve for consumers.
  *
- * <p>Unsettled deliveries and loads take the reserve, and count against the limit only beyond it. From a third of the reserve on,
- * deliveries {@linkplain #isShortForDeliveries release their bodies}. They {@linkplain #reserve stop} well before the limit, so
- * consumers never block publishers.
+ * <p>Unsettled deliveries and <i>loads</i>, which read paged-out messages back, use the reserve first, and count
+ * against the limit only beyond it. From a third of the reserve on, deliveries {@linkplain #isShortForDeliveries
+ * release their bodies}. Loads {@linkplain #reserve stop} well before the limit, so consumers never block publishers.
  */
 public final class MemoryBudget {
     /** The bytes of messages that a queue keeps in memory when memory is short. */
@@ -25,10 +26,13 @@ public final class MemoryBudget {
     /** However few loops there are, queues may keep this fraction of the limit in memory. */
     private static final int RESIDENT_DIVISOR = 32;
 
-    /** A queue that has less than this outstanding may take more of the limit, so that other queues' consumers cannot starve its own. */
+    /**
+     * A queue with fewer bytes than this in unsettled deliveries and loads may take more of the limit, so that other
+     * queues' consumers cannot starve its own.
+     */
     private static final long ALLOWANCE_BYTES = 1 << 20;
 
-    /** A queue that has less than this outstanding can always load. */
+    /** A queue with fewer bytes than this in unsettled deliveries and loads can always load messages. */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
     /** The loads that wait, with the free bytes that each needs. Guarded by itself. */
@@ -45,7 +49,7 @@ public final class MemoryBudget {
     private final IdMemory ids = new IdMemory();
     private final Signal deliveryShortages = new Signal();
 
-    // Unsettled deliveries and loads, and everything else.
+    // The usage in two parts: unsettled deliveries and loads, and everything else.
     private final AtomicLong deliveryBytes = new AtomicLong();
     private final AtomicLong otherBytes = new AtomicLong();
 
@@ -58,7 +62,7 @@ public final class MemoryBudget {
         this(limitBytes, connectionBytes, 1, onSpent);
     }
 
-    /** A budget whose connections need no more than their share for one message. */
+    /** Creates a budget without a minimum amount per connection. */
     public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
         this(limitBytes, connectionBytes, 0, loops, onSpent);
     }
@@ -133,7 +137,7 @@ public final class MemoryBudget {
                 onSpent.run();
             }
             alarmChanges.fire();
-            add(0); // Another thread may have added meanwhile, and seen nothing to change.
+            add(0); // Check again: another thread may have added bytes meanwhile and seen the old alarm state.
         }
         if (smallestNeed != Long.MAX_VALUE && smallestNeed <= freeBytes()) {
             wake();
@@ -142,7 +146,7 @@ public final class MemoryBudget {
 
     /** As {@link #add(long)}, for a queue whose unsettled deliveries and loads have changed too. */
     public void add(long bytes, long forDeliveries) {
-        otherBytes.addAndGet(Math.min(0, bytes)); // Messages that move between the two must not count twice.
+        otherBytes.addAndGet(Math.min(0, bytes)); // Subtract first, so that bytes moving between the counters never count twice.
         long delivered = deliveryBytes.addAndGet(forDeliveries);
         boolean wasShort = isShortForDeliveries;
         boolean isShort = delivered > reserveBytes / (wasShort ? 6 : 3);
@@ -194,7 +198,10 @@ public final class MemoryBudget {
         return false;
     }
 
-    /** Notes that a queue's message ids have changed their size, and returns how much they may take. Any thread. */
+    /**
+     * Records a new size of a queue's deduplication ids, and returns how many bytes they may take. Any thread may call
+     * it.
+     */
     public long resizeIds(long fromBytes, long toBytes) {
         long allowedBytes = ids.resize(fromBytes, toBytes);
         add(toBytes - fromBytes);
@@ -211,7 +218,7 @@ public final class MemoryBudget {
     private void wake() {
         List<Runnable> woken = new ArrayList<>();
         synchronized (waiters) {
-            smallestNeed = Long.MIN_VALUE; // A release during the scan waits for it, and scans again.
+            smallestNeed = Long.MIN_VALUE; // Makes a concurrent release wait for this scan and then scan again.
             long free = freeBytes();
             waiters.entrySet().removeIf(waiter -> waiter.getValue() <= free && woken.add(waiter.getKey()));
             smallestNeed = waiters.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
@@ -225,7 +232,7 @@ public final class MemoryBudget {
         return reserveBytes + unused - deliveryBytes.get();
     }
 
-    /** The threshold above which queues page out. Message ids do not count towards it. */
+    /** The threshold above which queues page out. Deduplication ids do not count towards it. */
     private long atHandBytes() {
         long available = Math.max(0, limitBytes - ids.heldBytes());
         long wanted = Math.max(Math.max(2, loops) * QUEUE_BYTES, available / RESIDENT_DIVISOR);
@@ -239,8 +246,8 @@ public final class MemoryBudget {
 
     private long keepBytes(long held, long limit) {
         if (limit == 0) {
-            // Publishers are blocked so that queues can empty, and that would be slow with one message in memory at a
-            // time.
+            // A limit of 0 blocks publishers so that queues can be emptied, which would be slow with only one message
+            // in memory at a time.
             return SOME_BYTES;
         }
         long atHand = atHandBytes();

@@ -28,8 +28,8 @@ public final class Coalescing {
     private static final int MAX_WINDOWS_BETWEEN_TRIALS = 256;
 
     /**
-     * A read that replaces this many counts as a full batch, however small they are, because the cost of a round does
-     * not depend on its size.
+     * A read that combines this many separate reads counts as a full batch, however small they are, because the cost of
+     * a round does not depend on its size.
      */
     private static final int FULL_FINDS = 16;
 
@@ -156,8 +156,8 @@ public final class Coalescing {
     }
 
     /**
-     * A light stream keeps the shortest pause, and so its latency, because even the longest pause would not collect
-     * half a batch.
+     * Doubles or halves the pause after a measurement. A light stream keeps the shortest pause, and so its low latency,
+     * because even the longest pause would not collect half a batch.
      *
      * @param fill the part of a full batch that one read gets with the current pause
      */

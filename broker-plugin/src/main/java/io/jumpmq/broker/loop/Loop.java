@@ -55,7 +55,7 @@ public final class Loop {
     private long turnMillis;
     private Runnable longTurnAction = () -> {};
 
-    // Written by the loop, read by operators.
+    // Statistics, which the loop writes and management threads read.
     private long turns;
     private long received;
 

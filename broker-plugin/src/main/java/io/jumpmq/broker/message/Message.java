@@ -17,7 +17,7 @@ public final class Message implements PublishedMessage {
      */
     public static final int OVERHEAD_BYTES = 160;
 
-    /** Stands for a body that was released. It is recognised by its identity. */
+    /** The placeholder for a body that was released from memory. It is compared by identity. */
     private static final byte[] RELEASED = {};
 
     private final String exchange;
@@ -25,8 +25,8 @@ public final class Message implements PublishedMessage {
     private final MessageHeader header;
     private final byte[] body;
 
-    // A queue needs only these sizes. Copying them here lets its core fetch one cache line from the publisher's core,
-    // instead of one per array.
+    // Copies of the sizes, which are all that a queue needs. The queue's CPU core then fetches one cache line from the
+    // publisher's core, instead of one per array.
     private final int bodyBytes;
     private final int footprint;
 

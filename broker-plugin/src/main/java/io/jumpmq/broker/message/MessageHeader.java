@@ -48,7 +48,7 @@ public abstract class MessageHeader {
         return mayHaveCopies;
     }
 
-    /** 0 if there is none. */
+    /** The message's priority; 0 if it has none. */
     public final int priority() {
         return priority;
     }
@@ -58,7 +58,7 @@ public abstract class MessageHeader {
         return expirationMillis;
     }
 
-    /** Seconds since 1970; null if there is none. */
+    /** The timestamp property in seconds since 1970; null if there is none. */
     public abstract @Nullable Long timestamp();
 
     /** The message id as text; null if there is none. */
@@ -94,15 +94,15 @@ public abstract class MessageHeader {
     public abstract MessageProperties properties();
 
     /**
-     * The same with one header set, whose name begins with {@code x-}. The field has 32 bits if the value fits, because
-     * some clients read 64-bit fields as unsigned.
+     * Returns a copy with one integer header set, whose name begins with {@code x-}. The field has 32 bits if the value
+     * fits, because some clients read 64-bit fields as unsigned.
      */
     public abstract MessageHeader with(String name, long value);
 
-    /** The same with one header set to a text. Its name begins with {@code x-}. */
+    /** Returns a copy with one string header set, whose name begins with {@code x-}. */
     public abstract MessageHeader with(String name, String value);
 
-    /** The same without one header, whose name begins with {@code x-}. */
+    /** Returns a copy without one header, whose name begins with {@code x-}. */
     public abstract MessageHeader without(String name);
 
     /**

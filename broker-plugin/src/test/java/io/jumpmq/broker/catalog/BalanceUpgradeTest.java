@@ -17,7 +17,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A node of release 0.2.0 never meets a balance or a weight that it cannot read. */
+/** A node of release 0.2.0 never receives a balance mode or a member weight that it cannot read. */
 class BalanceUpgradeTest {
     private static final Member SECOND = new Member(NodeId.of(9, 9), "n2", "two", 1, "0.2.0");
     private static final Command ADMIT_OLD = new Command.AdmitMember(SECOND, 5);
@@ -39,7 +39,7 @@ class BalanceUpgradeTest {
     }
 
     @Test
-    void autoWaitsForTheUpgrade() {
+    void balanceAutoIsRefusedUntilAllNodesAreUpgraded() {
         catalog.run(ADMIT_OLD);
         assertThatThrownBy(() -> catalog.queue("q", AUTO)).hasMessageContaining("finish the upgrade");
         assertThatThrownBy(() -> propose(AUTO_POLICY)).hasMessageContaining("finish the upgrade");
@@ -50,13 +50,13 @@ class BalanceUpgradeTest {
     }
 
     @Test
-    void anOlderNodeCannotJoinOnceAQueueUsesAuto() {
+    void anOlderNodeCannotJoinOnceAQueueUsesBalanceAuto() {
         catalog.queue("q", AUTO);
         assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
     }
 
     @Test
-    void aWeightBelowOneWaitsForTheUpgradeAndThenKeepsOlderNodesOut() {
+    void aWeightBelowOneIsRefusedUntilAllNodesAreUpgradedAndThenKeepsOlderNodesOut() {
         int half = Weights.of(new BigDecimal("0.5")).orElseThrow();
         Command weigh = new Command.SetMemberWeights(CatalogUnderTest.V, "q", List.of(new MemberWeight("a", half)));
         catalog.queue("q", Map.of("x-elastic", true));
@@ -71,7 +71,7 @@ class BalanceUpgradeTest {
     }
 
     @Test
-    void anOlderNodeCannotJoinOnceAPolicyUsesAuto() {
+    void anOlderNodeCannotJoinOnceAPolicyUsesBalanceAuto() {
         catalog.run(AUTO_POLICY);
         assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
     }

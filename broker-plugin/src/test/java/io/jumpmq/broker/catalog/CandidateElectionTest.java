@@ -15,7 +15,10 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Rule 10 of the replication design, for five replicas. The first three were in sync, and have lost power. */
+/**
+ * Leader elections among candidates, which are replicas that were in sync when their nodes restarted. The queue has
+ * five replicas; the first three were in sync, and have lost power.
+ */
 class CandidateElectionTest {
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(5, ClusterRecord.CATALOG_VERSION);
 
@@ -27,7 +30,7 @@ class CandidateElectionTest {
     }
 
     @Test
-    void onlyAMajorityOfCandidatesElectsWithoutAWait() {
+    void aLeaderIsElectedAtOnceOnlyWhenAMajorityOfCandidatesIsUp() {
         restart(2, 7, false);
         restart(3, 6, false);
         assertThat(set().inSync()).isEqualTo(nodes(1));
@@ -37,7 +40,7 @@ class CandidateElectionTest {
     }
 
     @Test
-    void oneIntactCandidateLeadsWhenItAsks() {
+    void aSingleIntactCandidateBecomesLeaderWhenItRequestsAnElection() {
         long epoch = set().epoch();
         restart(2, 7, false);
         cluster.ask("q", ELECT, 2);
@@ -49,7 +52,7 @@ class CandidateElectionTest {
     }
 
     @Test
-    void aCandidateThatAsksLosesToOneThatHasGotFurther() {
+    void theCandidateWithTheMostProgressWinsWhoeverRequestsTheElection() {
         restart(2, 6, false);
         restart(3, 7, false);
         cluster.ask("q", ELECT, 2);
@@ -70,9 +73,9 @@ class CandidateElectionTest {
     }
 
     @Test
-    void aReplicaThatWasRestoredOrRepairedOrOutOfSyncCannotAsk() {
+    void aRestoredRepairedOrOutOfSyncReplicaCannotRequestAnElection() {
         restart(2, 7, true);
-        restart(2, 7, false); // The mark is gone, but the replica has not caught up.
+        restart(2, 7, false); // No longer marked as a backup, but it has not caught up.
         restart(3, 7, false);
         cluster.run(new Command.RenewReplicas(node(3)));
         restart(4, 7, false);
@@ -84,7 +87,7 @@ class CandidateElectionTest {
     }
 
     @Test
-    void aCandidateWithoutAMajorityCannotAsk() {
+    void aCandidateThatReachesNoMajorityCannotRequestAnElection() {
         restart(2, 7, false);
         cluster.down(1, 3, 4);
 
@@ -104,7 +107,7 @@ class CandidateElectionTest {
     }
 
     @Test
-    void candidatesStayUntilTheMinimumIsInSync() {
+    void candidatesAreKeptUntilTheMinimumOfReplicasIsInSync() {
         restart(2, 7, false);
         restart(3, 7, false);
         cluster.down();

@@ -118,7 +118,7 @@ class CatalogTest {
     }
 
     @Test
-    void theLastBindingWinsInPlaceAndAStaleUnbindIsHarmless() {
+    void rebindingChangesTheWeightInPlaceAndUnbindingTheOldWeightDoesNothing() {
         exchange("ch", "x-consistent-hash", false, Map.of());
         queue("a", false);
         queue("b", false);
@@ -139,7 +139,7 @@ class CatalogTest {
     }
 
     @Test
-    void aLateDeletionHarmsNoNewerQueue() {
+    void aLateDeletionDoesNotDeleteANewerQueueOfTheSameName() {
         queue("q", false);
         long old = vhost().requireQueue("q").id();
         run(new Command.DeleteQueue(V, "q", old));
@@ -176,7 +176,7 @@ class CatalogTest {
     }
 
     @Test
-    void routingEndsInACycleOfExchanges() {
+    void routingTerminatesWhenExchangesFormACycle() {
         exchange("x", "fanout", false, Map.of());
         exchange("y", "fanout", false, Map.of());
         queue("q", false);

@@ -89,7 +89,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void aLoneFounderRaisesTheVersionWhenItFirstUsesANewRule() {
+    void aOneNodeClusterRaisesItsCatalogVersionForTheFirstNegativeDeliveryLimit() {
         FieldTable unlimited = FieldTable.of(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1L));
         for (Command command : List.of(
                 new Command.DeclareQueue("/", "q", true, false, false, unlimited, ONE.operator()),
@@ -115,7 +115,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void aResultIsKeptUntilItsRequestCannotBeRepeated() {
+    void aResultIsKeptUntilItsRequestCanNoLongerBeRepeated() {
         Change.Refusal refusal = new Change.Refusal(0, ReplyCode.NOT_FOUND, "no queue");
         catalog.apply(recorded(new Change.RequestDecided(ONE, 1, 1, null)));
         catalog.apply(recorded(new Change.RequestDecided(ONE, 3, 1, refusal)));

@@ -19,14 +19,14 @@ class DeletionProtectionTest {
     private final CatalogUnderTest node = new CatalogUnderTest();
 
     @Test
-    void protectionOutlastsANewDescription() {
+    void changingAVirtualHostsDescriptionKeepsItsProtection() {
         node.run(PROTECT);
         node.run(new Command.CreateVhost(V, "described", Set.of()));
         assertThatThrownBy(() -> node.run(new Command.DeleteVhost(V))).hasMessageContaining("protected from deletion");
     }
 
     @Test
-    void aSnapshotStartsAndEndsTheProtectionOnAnotherNode() {
+    void anInstalledSnapshotTurnsProtectionOnAndOff() {
         CatalogUnderTest other = new CatalogUnderTest();
         for (boolean on : new boolean[] {true, false}) {
             node.run(on ? PROTECT : UNPROTECT);

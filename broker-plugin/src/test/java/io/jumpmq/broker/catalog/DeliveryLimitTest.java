@@ -57,7 +57,7 @@ class DeliveryLimitTest {
                     -1,      6,   4, 4
             4294967296,       ,    , 2147483647
             """)
-    void theLowestLimitThatIsNotNegativeCounts(Long argument, Long policy, Long operator, Integer result) {
+    void theLowestNonNegativeLimitApplies(Long argument, Long policy, Long operator, Integer result) {
         if (policy != null) {
             catalog.run(policy(policy, false));
         }
@@ -70,7 +70,7 @@ class DeliveryLimitTest {
     }
 
     @Test
-    void aNegativeLimitWaitsForTheLastNodeToBeUpgraded() {
+    void aNegativeLimitIsRefusedUntilAllNodesAreUpgraded() {
         ClusterRecord cluster = catalog.catalog.cluster();
         ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);

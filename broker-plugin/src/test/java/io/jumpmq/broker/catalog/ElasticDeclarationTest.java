@@ -66,7 +66,7 @@ class ElasticDeclarationTest {
         return catalog.vhost().requireQueue("q").settings().elastic();
     }
 
-    /** Another catalog, made from this one's snapshot as it is stored. */
+    /** Simulates a restart: returns a new catalog that is built from this one's encoded snapshot. */
     private CatalogUnderTest restarted() {
         CatalogUnderTest other = new CatalogUnderTest();
         catalog.catalog.snapshot().stream()
@@ -77,7 +77,7 @@ class ElasticDeclarationTest {
 
     @ParameterizedTest
     @CsvSource({"classic", "quorum"})
-    void bothTypesHaveTheDefaults(String type) {
+    void classicAndQuorumQueuesGetTheDefaultElasticSettings(String type) {
         catalog.queue("q", elastic(Map.of("x-queue-type", type, "x-single-active-consumer", false)));
         assertThat(settings()).isEqualTo(new ElasticSettings(4096, null, null, 1, 0, 3_600_000, Map.of()));
     }
@@ -109,7 +109,7 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void aDeclarationRepeatsAllElasticArgumentsOrNone() {
+    void aRedeclarationMustRepeatAllElasticArgumentsOrOmitThemAll() {
         Map<String, Object> declared = elastic(Map.of("x-hash-header", "h"));
         catalog.queue("q", declared);
         assertThat(catalog.run(declaration("q", declared))).isEmpty();
@@ -120,7 +120,7 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void aPlainQueueIgnoresTheArgumentsAndCannotBecomeElastic() {
+    void aPlainQueueIgnoresElasticArgumentsAndCannotBecomeElastic() {
         catalog.queue("q", Map.of("x-hash-header", 7, "x-elastic-buckets", 1));
         assertThat(catalog.run(declaration("q", Map.of("x-elastic", false)))).isEmpty();
         assertRefused(() -> catalog.queue("q", ELASTIC), "inequivalent arg 'x-elastic'");
@@ -129,12 +129,12 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void aPolicyHasTheRangeOfItsArgument() {
+    void aBucketPrefetchPolicyAbove65535IsRefused() {
         assertRefused(() -> policy("bucket-prefetch", 65_536, false), "expected 0 to 65535");
     }
 
     @Test
-    void aQueueThatAnEarlierReleaseStoredWithTheArgumentsStaysPlain() {
+    void aQueueThatAnEarlierReleaseStoredWithElasticArgumentsStaysPlain() {
         Map<String, Object> stored = elastic(Map.of("x-elastic-buckets", "many", "x-max-priority", 3));
         catalog.catalog.apply(
                 new Change.QueueDeclared(V, "q", 1, true, false, TestIds.NODE, null, FieldTable.of(stored)));
@@ -156,7 +156,7 @@ class ElasticDeclarationTest {
                      0,      0,   2, 2
                       ,  65535,    , 65535
             """)
-    void theTightestBucketPrefetchCountsAndZeroIsNoLimit(Long argument, long policy, Long operator, int result) {
+    void theLowestBucketPrefetchOfArgumentAndPoliciesAppliesAndZeroIsNoLimit(Long argument, long policy, Long operator, int result) {
         catalog.queue("q", argument == null ? ELASTIC : elastic(Map.of("x-bucket-prefetch", argument)));
         catalog.run(policy("bucket-prefetch", policy, false));
         if (operator != null) {
@@ -166,7 +166,7 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void weightsReachTheQueueAndSurviveARestart() {
+    void memberWeightsUpdateTheQueuesSettingsAndSurviveARestart() {
         catalog.queue("q", ELASTIC);
         catalog.run(weight("a", 3));
         catalog.run(weight("b", 10_000));
@@ -179,7 +179,7 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void weightsAreBounded() {
+    void invalidWeightsInvalidMemberIdsAndTooManyWeightedMembersAreRefused() {
         catalog.queue("q", ELASTIC);
         assertRefused(() -> catalog.run(weight("a", 10_001)), "from 1 to 10000");
         assertRefused(() -> catalog.run(weight("a", -100)), "from 1 to 10000");
@@ -198,7 +198,7 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void anInstalledSnapshotBringsTheWeightsOfItsQueue() {
+    void anInstalledSnapshotSetsAndClearsTheMemberWeightsOfARecreatedQueue() {
         catalog.queue("q", ELASTIC);
         catalog.run(weight("a", 3));
         CatalogUnderTest follower = restarted();
@@ -220,7 +220,7 @@ class ElasticDeclarationTest {
     }
 
     @Test
-    void elasticQueuesWaitForTheLastNodeToBeUpgraded() {
+    void elasticQueuesAreRefusedUntilAllNodesAreUpgraded() {
         found();
         catalog.run(new Command.AdmitMember(SECOND, 2));
         List<Command> commands = List.of(declaration("q", ELASTIC), policy("member-ttl", 1, false), weight("a", 1));

@@ -41,7 +41,7 @@ class ElasticTypeTest {
     }
 
     @Test
-    void theTypeAloneGivesAllDefaults() {
+    void theQueueTypeElasticAloneEnablesAllItsDefaults() {
         QueueRecord queue = declare(Map.of());
         QueueSettings settings = queue.settings();
 
@@ -57,7 +57,7 @@ class ElasticTypeTest {
     }
 
     @Test
-    void aQueueWithOnlyTheArgumentElasticKeepsItsDefaults() {
+    void aQuorumQueueWithXElasticDoesNotGetTheDefaultsOfTheElasticType() {
         QueueSettings settings = catalog.queue(
                         "q", Map.of("x-queue-type", "quorum", "x-elastic", true, "x-dead-letter-exchange", "dead"))
                 .settings();
@@ -82,7 +82,7 @@ class ElasticTypeTest {
     }
 
     @Test
-    void aLimitWithoutADeadLetterExchangePausesUnlessToldOtherwise() {
+    void aDeliveryLimitWithoutADeadLetterExchangePausesTheKeyByDefault() {
         QueueRecord queue = declare(Map.of("x-delivery-limit", 3));
         assertThat(queue.settings().retry().pausesAtLimit()).isTrue();
 
@@ -90,7 +90,10 @@ class ElasticTypeTest {
         assertThat(queue.settings().retry().pausesAtLimit()).isFalse();
     }
 
-    /** Of an argument and a policy the lower number applies, but a default must not take part in that. */
+    /**
+     * A value for each default. The lower of an argument and a policy applies, but even a value above the default must
+     * override it.
+     */
     private static final Map<String, Object> OVERRIDES = Map.of(
             "balance",
             "keys",
@@ -165,7 +168,7 @@ class ElasticTypeTest {
     }
 
     @Test
-    void theTypeWaitsForTheUpgrade() {
+    void theElasticTypeIsRefusedUntilAllNodesAreUpgraded() {
         foundCluster();
         catalog.run(ADMIT_OLD);
         Command byDefault = new Command.CreateVhost("other", "", Set.of(), "elastic");

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which replica leads, and which ones are kept for that, when events coincide. "q" is on nodes 1 to 3 of five. */
+/**
+ * Which replica becomes the leader, and which replicas are kept, when failures, restarts and operators' commands
+ * coincide. "q" is on nodes 1 to 3 of five. A candidate is a replica that was in sync when its node restarted.
+ */
 class LeaderChoiceTest {
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(5, ClusterRecord.CATALOG_VERSION);
 
@@ -65,7 +68,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aCandidateEndsWithItsNode() {
+    void forgettingANodeDropsItsCandidate() {
         restart(3);
         cluster.run(new Command.ForgetMember(node(3)));
 
@@ -90,7 +93,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aLeaderIsReplacedWhenTheMinimumHasOutgrownItsReach() {
+    void aLeaderIsReplacedWhenANewReplicaLeavesItWithoutAReachableMajority() {
         cluster.report(nodes(), List.of(cut(1, 2), cut(1, 4)));
         cluster.run(new Command.AddReplica(V, "q", node(4)));
         cluster.ask("q", NEW_EPOCH, 1);
@@ -99,7 +102,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aFailoverPrefersAReplicaThatReachesTheMinimum() {
+    void aFailoverPrefersAReplicaThatReachesAMajority() {
         cluster.quorum("five", 5, Map.of("x-quorum-initial-group-size", 5));
         cluster.report(nodes(5), List.of(cut(2, 3), cut(2, 4)));
 
@@ -108,7 +111,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aFailoverPrefersTheSuccessor() {
+    void aFailoverPrefersTheTargetOfAPendingLeaderTransfer() {
         cluster.run(new Command.TransferLead(V, "q", node(3)));
         cluster.down(1);
 
@@ -134,7 +137,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aLeavingCandidateIsKeptButElectedLast() {
+    void aCandidateThatIsBeingRemovedIsKeptButElectedLast() {
         cluster.run(new Command.RemoveReplica(V, "q", node(1)));
         restart(1);
         restart(2);
@@ -145,7 +148,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aLeavingReplicaIsKeptWhileTheMinimumNeedsIt() {
+    void aReplicaThatIsBeingRemovedIsKeptWhileTooFewOthersAreInSync() {
         cluster.run(new Command.RemoveReplica(V, "q", node(1)));
         cluster.ask("q", REMOVE_IN_SYNC, 3);
         cluster.ask("q", HAND_OVER, 2);
@@ -156,7 +159,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aLeavingLeaderThatLosesItsSuccessorGetsAnother() {
+    void aLeaderThatIsBeingRemovedGetsANewSuccessorWhenItLosesTheFirst() {
         cluster.run(new Command.RemoveReplica(V, "q", node(1)));
         cluster.run(new Command.ForgetMember(node(2)));
         cluster.ask("q", HAND_OVER, 3);
@@ -165,7 +168,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aMoveIsCancelledOnlyForItsTarget() {
+    void aRequestToCancelAMoveMustNameItsTargetNode() {
         cluster.run(new Command.MoveQueue(V, "q", node(4)));
         assertThat(cluster.ask("q", CANCEL_MOVE, 2)).isEmpty();
 

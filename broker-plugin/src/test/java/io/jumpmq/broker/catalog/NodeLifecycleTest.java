@@ -56,7 +56,7 @@ class NodeLifecycleTest {
 
     @ParameterizedTest
     @MethodSource("absences")
-    void anAbsenceDeletesOnlyTransientAutoDeleteExchanges(Command absence) {
+    void losingANodesQueuesDeletesOnlyTheirTransientAutoDeleteExchanges(Command absence) {
         formCluster(ClusterRecord.CATALOG_VERSION);
         boundExchange("transient", false, false);
         boundExchange("transient auto-delete", false, true);
@@ -86,7 +86,7 @@ class NodeLifecycleTest {
     }
 
     @Test
-    void aLateStopSparesTheQueuesOfTheNextIncarnation() {
+    void aLateStopCommandDoesNotDeleteTheQueuesOfTheNextIncarnation() {
         formCluster(ClusterRecord.CATALOG_VERSION);
         Incarnation next = ABSENT.next(0);
         catalog.run(new Command.ReleaseNode(next));

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Which commands would cut off a router of release 0.2.0. {@code RollingUpgradeIT} runs a real one. */
+/**
+ * Which commands a router of release 0.2.0 could not read, so that it would be cut off from the catalog. {@code
+ * RollingUpgradeIT} runs a real one.
+ */
 class OlderRoutersTest {
     private static final Map<String, Object> ELASTIC = Map.of("x-queue-type", "elastic");
 
@@ -30,7 +33,7 @@ class OlderRoutersTest {
     }
 
     @Test
-    void onlyTheNewerFeaturesAreNamed() {
+    void onlyFeaturesThatAnOlderRouterCannotReadAreReported() {
         assertThat(introducedBy(declare(ELASTIC))).contains("the queue type elastic");
         assertThat(introducedBy(policy(Map.of("balance", "auto")))).contains("a policy with the balance auto");
 
@@ -40,7 +43,7 @@ class OlderRoutersTest {
     }
 
     @Test
-    void aRouterThatIsAlreadyCutOffBlocksNothing() {
+    void aFeatureIsNotReportedOnceTheCatalogIsAlreadyUnreadableForOlderRouters() {
         catalog.queue("first", ELASTIC);
 
         assertThat(OlderRouters.unsupportedIn(catalog.catalog.snapshot())).isPresent();

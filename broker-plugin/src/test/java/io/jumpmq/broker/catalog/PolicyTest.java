@@ -76,7 +76,7 @@ class PolicyTest {
     }
 
     @Test
-    void theTighterLimitWinsAndOtherwiseTheArgument() {
+    void theTighterLimitWinsAndForOtherSettingsTheArgumentWins() {
         policy(
                 "p",
                 "",
@@ -127,7 +127,7 @@ class PolicyTest {
     }
 
     @Test
-    void theSamePolicyAgainChangesNothing() {
+    void settingTheSamePolicyAgainChangesNothing() {
         policy("p", "^q", Target.QUEUES, 0, Map.of("max-length", 10));
         assertThat(catalog.run(new Command.SetPolicy(
                         V, Policy.of("p", "^q", Target.QUEUES, 0, Map.of("max-length", 10L), false))))

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which replica a queue returns to. "q" is on nodes 1 to 3 of four, and node 1 leads it at first. */
+/**
+ * A queue's preferred leader, to which the leadership returns after a failover or a drain. "q" is on nodes 1 to 3 of
+ * four, and node 1 leads it at first.
+ */
 class PreferredLeaderTest {
 
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(4, ClusterRecord.PREFERRED_LEADERS);
@@ -48,7 +51,7 @@ class PreferredLeaderTest {
     }
 
     @Test
-    void aLeadReturnsOnlyToThePreferredReplicaAndOnlyWhenItIsInSync() {
+    void leadershipReturnsOnlyToThePreferredReplicaAndOnlyWhenItIsInSync() {
         cluster.down(1);
         cluster.down();
         assertThat(cluster.ask("q", RETURN_LEAD, 1)).isEmpty();
@@ -100,7 +103,7 @@ class PreferredLeaderTest {
     }
 
     @Test
-    void aForcedLeaderStays() {
+    void forcingALeaderClearsThePreferredLeader() {
         cluster.down(1);
         cluster.down(1, 2);
 
@@ -119,7 +122,7 @@ class PreferredLeaderTest {
     }
 
     @Test
-    void aClusterWithOlderNodesPrefersNoLeader() {
+    void aClusterWithOlderNodesRecordsNoPreferredLeader() {
         ReplicatedCatalog older = new ReplicatedCatalog(3, ClusterRecord.PREFERRED_LEADERS - 1);
         older.quorum("q", 1);
 
@@ -130,7 +133,7 @@ class PreferredLeaderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void thePreferredLeaderIsStoredAfterAllThatOlderReleasesRead(boolean hasCandidate) {
+    void thePreferredLeaderIsEncodedAfterTheFieldsThatOlderReleasesRead(boolean hasCandidate) {
         failOverAndRejoin(1);
         if (hasCandidate) {
             cluster.restart("q", 3, new Progress(1, 1), false);

@@ -13,7 +13,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueIdsTest {
-    /** Declares one work queue per loop, each followed by its companions, and counts the work queues' loops. */
+    /**
+     * Declares one work queue per loop, each followed by {@code companions} other queues. Returns how many loops got a
+     * work queue.
+     */
     private static long busyLoops(int loops, int companions, IntFunction<String> names) {
         CatalogUnderTest catalog = new CatalogUnderTest();
         for (int shard = 0; shard < loops; shard++) {
@@ -31,7 +34,7 @@ class QueueIdsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 6, 8, 10, 12, 14, 16, 24, 32, 64})
-    void numberedQueuesTakeEveryLoop(int loops) {
+    void numberedQueuesSpreadOverAllLoops(int loops) {
         for (int companions = 0; companions < 16; companions++) {
             assertThat(busyLoops(loops, companions, shard -> "work-" + shard))
                     .as("with %d companions", companions)
@@ -41,7 +44,7 @@ class QueueIdsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 7})
-    void queuesWithoutNumbersTakeAtLeastHalfOfTheLoops(int companions) {
+    void queuesWithoutNumbersSpreadOverAtLeastHalfOfTheLoops(int companions) {
         assertThat(busyLoops(16, companions, shard -> "work-" + (char) ('a' + shard)))
                 .isGreaterThanOrEqualTo(8);
     }

@@ -65,7 +65,7 @@ class QueueLocatorTest {
 
     @ParameterizedTest
     @CsvSource({"x-queue-master-locator, min-masters", "x-queue-leader-locator, balanced"})
-    void queuesAreSpreadIfTheyAskForThat(String argument, String word) {
+    void queuesWithABalancedLocatorAreSpreadOverTheNodes(String argument, String word) {
         homesOf(2, Map.of());
         assertThat(homesOf(5, Map.of(argument, word))).containsExactly(node(2), node(3), node(2), node(3), node(1));
         catalog.run(new Command.DeleteQueue(

@@ -132,7 +132,7 @@ class QueueMovesTest {
 
     /** Deleting the queue would delete its messages, so it must not be deleted even briefly. */
     @Test
-    void aNodeThatWasLeftBehindKeepsTheQueue() {
+    void aLaggingNodeThatInstallsASnapshotMovesTheQueueWithoutDeletingIt() {
         List<Change> before = catalog.catalog.snapshot();
         move("q", 2);
         step(Step.HOLD, 1);

@@ -67,7 +67,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void theLargerOfTargetArgumentAndPolicyCounts() {
+    void theTargetGroupSizeIsTheLargerOfArgumentAndPolicy() {
         cluster.quorum("four", 1, Map.of("x-quorum-target-group-size", 4));
         assertThat(cluster.catalog.replicas().belowTarget(node(1))).containsExactly(cluster.queue("four"));
         cluster.run(new Command.SetPolicy(V, policy(5)));
@@ -162,7 +162,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aCutMovesTheLeadOnlyIfTheLeaderLosesItsMinimum() {
+    void aBrokenLinkCausesAFailoverOnlyIfTheLeaderLosesItsMajority() {
         cluster.report(List.of(), List.of(Cut.between(node(1), node(2))));
         assertThat(set().epoch()).isEqualTo(1);
         List<Cut> both = List.of(Cut.between(node(1), node(2)), Cut.between(node(1), node(3)));
@@ -181,7 +181,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aRestartOfTheLeaderTakesANewEpoch() {
+    void aRestartOfTheLeaderStartsANewEpoch() {
         cluster.quorum("one", 1, Map.of("x-quorum-initial-group-size", 1));
         cluster.start(1);
         assertThat(set().leader()).isEqualTo(cluster.catalog.incarnation(node(1)));
@@ -201,7 +201,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aRestartedReplicaLeadsOnlyWhenNoOtherIsUpAndItHasGotFurthest() {
+    void aRestartedReplicaLeadsOnlyIfNoneIsInSyncAndItHasTheMostProgress() {
         restart(1, new Progress(1, 9));
         restart(2, new Progress(2, 1));
         assertThat(set().inSync()).isEqualTo(nodes(3));
@@ -222,7 +222,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aLoneCandidateLeadsOnceNoOtherIsExpected() {
+    void theOnlyCandidateLeadsWhenTheLastInSyncReplicaLosesData() {
         cluster.ask("q", REMOVE_IN_SYNC, 3);
         restart(1, Progress.NONE);
         assertThat(set().inSync()).isEqualTo(nodes(2));
@@ -274,7 +274,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void twoReplicasAtATimeGrowOnANode() {
+    void atMostTwoNewReplicasCatchUpOnANodeAtATime() {
         for (String name : List.of("a", "b", "c")) {
             cluster.quorum(name, 1, Map.of("x-quorum-initial-group-size", 1, "x-quorum-target-group-size", 2));
             cluster.ask(name, GROW, 5);
@@ -317,7 +317,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aDrainedNodeHandsOverAndGetsNoLeads() {
+    void aDrainedNodeTransfersItsLeadersAndGetsNoNewOnes() {
         cluster.run(new Command.DrainNode(node(2), true));
         cluster.run(new Command.DrainNode(node(1), true));
         assertThat(set().successor()).isEqualTo(node(3));
@@ -347,7 +347,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aClassicQueueDoesNotFailOverAndItsFollowerStartsAgainAfterARestart() {
+    void aMovingClassicQueueDoesNotFailOverAndARestartedTargetMustCatchUpAgain() {
         cluster.classic("c", 1);
         cluster.run(new Command.MoveQueue(V, "c", node(2)));
         cluster.ask("c", ADD_IN_SYNC, 2);

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Replication begins when the last member knows it. */
+/** A cluster enables replication when its last member is upgraded to a version that supports it. */
 class ReplicationUpgradeTest {
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(3, REPLICATION - 1);
 
@@ -60,7 +60,7 @@ class ReplicationUpgradeTest {
     }
 
     @Test
-    void replicationWaitsForAnOldMove() {
+    void replicationIsNotEnabledUntilAMoveOfAnOlderReleaseEnds() {
         cluster.quorum("q", 1);
         cluster.run(new Command.MoveQueue(V, "q", node(2)));
         long site = cluster.queue("q").site().id();

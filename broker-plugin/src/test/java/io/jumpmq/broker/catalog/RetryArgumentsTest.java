@@ -58,7 +58,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void theMaximumIsTheMinimumOrWithAMultiplierAnHour() {
+    void theMaximumDelayDefaultsToTheMinimumOrToAnHourWithAMultiplier() {
         QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-min", 100));
         assertThat(queue.settings().retry().maxMillis()).isEqualTo(100);
         assertThat(IgnoredSettings.of(queue)).singleElement().asString().contains("needs delayed-retry-type");
@@ -117,7 +117,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void eachOptionWaitsForItsOwnVersion() {
+    void eachOptionIsValidatedOnlyOnceAllNodesSupportIt() {
         Command policy = policy(Map.of("deduplication-header", "order"));
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 5));
@@ -130,7 +130,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void aPolicyThatAnOlderNodeCannotReadWaitsForTheUpgrade() {
+    void aPolicyThatAnOlderNodeCannotReadIsRefusedUntilTheUpgrade() {
         Map<String, Object> limited = Map.of("x-elastic", true, "x-delivery-limit", 3);
         Command policy = policy(Map.of("delayed-retry-min", 1));
         foundCluster();
@@ -145,7 +145,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void anOlderNodeCannotJoinANodeWithSuchAPolicy() {
+    void anOlderNodeCannotJoinANodeWithARetryPolicy() {
         foundCluster();
         catalog.run(policy(Map.of("delayed-retry-min", 1)));
         assertThatThrownBy(() -> catalog.run(new Command.AdmitMember(SECOND, 4)))

@@ -86,7 +86,7 @@ class RingOrderingTest {
     }
 
     @Test
-    void orderedRingsWaitForTheLastNodeToBeUpgraded() {
+    void orderedRingsAreRefusedUntilAllNodesAreUpgraded() {
         foundClusterAndAdmitOlderNode();
 
         for (Command command : List.of(
@@ -116,7 +116,7 @@ class RingOrderingTest {
     }
 
     @Test
-    void noExchangeJoinsAnOrderedRingAndAnEarlierOneIsReported() {
+    void bindingAnExchangeToAnOrderedRingIsRefusedAndAnExistingBindingIsReported() {
         ExchangeRecord ring = declare(Map.of());
         catalog.run(bindExchange("amq.fanout"));
         catalog.run(policy(Map.of("ordered", true), false));

@@ -55,7 +55,7 @@ class ShovelCatalogTest {
     }
 
     @Test
-    void anInvalidShovelAndOneTooManyAreRefused() {
+    void anInvalidShovelAndAShovelBeyondTheLimitAreRefused() {
         assertThatThrownBy(() -> node.run(new Command.SetShovel(shovel("a", ""))))
                 .hasMessageContaining("src-queue must not be empty");
         for (int i = 0; i < Shovel.MAX_COUNT; i++) {

@@ -92,7 +92,7 @@ class ZonesTest {
     }
 
     @Test
-    void aZoneThatIsDownGetsItsReplicaUnlessTheMajorityNeedsIt() {
+    void aZoneThatIsDownStillGetsAReplicaIfAMajorityIsOnAvailableNodes() {
         form("aaabc");
         cluster.down(4);
         cluster.quorum("one down", 1);
@@ -151,7 +151,7 @@ class ZonesTest {
     }
 
     @Test
-    void olderMembersSeeNothingThatTheyWouldTreatDifferently() {
+    void withOlderNodesThePlacementArgumentIsUncheckedAndItsPolicyIsRefused() {
         cluster = new ReplicatedCatalog(3, ClusterRecord.ZONES - 1);
         cluster.quorum("q", 1, Map.of("x-member-placement-tag", 7));
         assertThatThrownBy(() -> cluster.catalog.cluster().requireProposable(policy("az", false)))

@@ -19,7 +19,7 @@ class KeySampleUnionTest {
     }
 
     @Test
-    void aCompleteSampleIsThinnedToTheRateOfAPartialOne() {
+    void theUnionOfACompleteAndAPartialSampleEstimatesTheDistinctKeys() {
         KeySample.Snapshot complete = sampleOf(1, 10_000);
         KeySample.Snapshot partial = sampleOf(10_001, 200_000);
         assertThat(complete.union(partial).distinct()).isCloseTo(200_000, withinPercentage(5));

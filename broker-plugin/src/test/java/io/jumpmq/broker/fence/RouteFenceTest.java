@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Queues that answer when the test tells them to, on a loop with a clock that it moves. */
+/** Tests a fence with fake queues that answer when the test tells them to, on a loop whose clock the test advances. */
 class RouteFenceTest implements LoopThread, RouteSource {
     private final List<Runnable> timers = new ArrayList<>();
     private final Loop loop = new Loop(0, this);
@@ -148,7 +148,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aMessageByTheNewRouteWaitsBehindOneThatIsRefusedLater() {
+    void aMessageOnANewRouteIsHeldUntilAnEarlierRefusedOneIsResent() {
         publish(1, 0);
         changeRoute(b);
         publish(2, 0);
@@ -163,7 +163,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aChangeThatMovesNoMessageInFlightHoldsNone() {
+    void noMessageIsHeldIfARouteChangeAffectsNoMessageInFlight() {
         publish(1, 0);
         changeRoute(a);
         publish(2, 0);
@@ -187,7 +187,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void refusedMessagesAreSentAgainInOrderAndUncheckedButLaterOnesAreChecked() {
+    void refusedMessagesAreResentInOrderWithoutARouteCheckButLaterOnesAreChecked() {
         publish(1, 0);
         publish(2, 0);
         answer("2a", STALE);
@@ -264,7 +264,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aMessageThatGetsAQueueLaterStaysAheadOfTheNext() {
+    void anUnroutableMessageThatBecomesRoutableIsSentBeforeTheNext() {
         route = new QueuePort[0];
         publish(1, 0);
         changeRoute(a);
@@ -296,7 +296,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aNewEpochWaitsForTheOldOneEvenAtTheSameQueue() {
+    void aMessageWithANewEpochIsHeldUntilEarlierOnesAreAnsweredEvenForTheSameQueue() {
         epoch = 1;
         publish(1, 0);
         epoch = 2;
@@ -308,7 +308,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void anOrderedRingThatHasTheMessageDoesNotGetItAgainInAnotherQueue() {
+    void aMessageAcceptedByOneQueueOfAnOrderedRingIsNotResentToAnother() {
         epoch = 1;
         changeRoute(a, c);
         publish(1, 0);

@@ -43,7 +43,7 @@ class CreditsTest {
         }
     }
 
-    /** Continues only when it is woken. */
+    /** A publisher that, once blocked, continues only when its credit callback runs. */
     private final class Sender {
         boolean isPaused;
         final CreditAccount account = new CreditAccount(credits, 64 * KB, () -> isPaused = false);
@@ -76,14 +76,14 @@ class CreditsTest {
     }
 
     @Test
-    void publishersShareAQueuesWindowButNotThatOfAnother() {
+    void publishersShareOneWindowPerQueue() {
         sender.fill(queue);
         assertThat(new Sender().fill(queue)).isEqualTo(65);
         assertThat(new Sender().fill(new Queue())).isEqualTo(1024 + 65);
     }
 
     @Test
-    void manySilentQueuesTakeFourWindowsAndDoNotStopAnother() {
+    void queuesThatGrantNoCreditHoldAtMostFourWindowsAndDoNotBlockOtherQueues() {
         assertThat(sender.fill(queues(1_000))).isEqualTo(4 * 1024 + 65);
         Sender other = new Sender();
         for (int round = 0; round < 3; round++) {
@@ -115,7 +115,7 @@ class CreditsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void aPausedPublisherAlwaysHasARequestOpen(long seed) {
+    void aCreditRequestIsAlwaysPendingWhileAPublisherIsPaused(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Queue[] queues = queues(8);
         List<Sender> senders = Stream.generate(Sender::new).limit(3).toList();

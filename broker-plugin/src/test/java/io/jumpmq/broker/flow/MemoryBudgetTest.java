@@ -15,7 +15,7 @@ class MemoryBudgetTest {
 
     @ParameterizedTest
     @CsvSource({"400, 1, 64", "400, 2, 64", "400, 16, 200", "4096, 2, 128", "4096, 16, 512"})
-    void thePagingLevelFollowsCoresAndMemory(long limitMib, int loops, long levelMib) {
+    void thePagingThresholdDependsOnTheCoresAndTheMemoryLimit(long limitMib, int loops, long levelMib) {
         MemoryBudget large = new MemoryBudget(limitMib * MIB, 0, loops, () -> {});
         large.add(levelMib * MIB);
         assertEquals(32 * MIB, large.keepBytes());
@@ -76,7 +76,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void deliveriesReleaseTheirBodiesFromAThirdOfTheReserveUntilASixth() {
+    void deliveriesReleaseBodiesAboveAThirdOfTheReserveUntilUsageFallsToASixth() {
         MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
         AtomicInteger shortages = new AtomicInteger();
         budget.deliveryShortages().await(shortages::incrementAndGet);

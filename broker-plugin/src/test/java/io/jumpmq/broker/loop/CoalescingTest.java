@@ -117,7 +117,7 @@ class CoalescingTest {
     }
 
     @Test
-    void aPauseThatNoLongerPaysIsGivenUp() {
+    void pausesStopWhenTheyNoLongerHelp() {
         play(10, nanos -> Math.max(1, nanos / (10.0 * MICRO)), 10 * MICRO);
         assertThat(coalescing.nextPause(now)).isEqualTo(PAUSE);
         play(2, nanos -> 1, 20 * MICRO);

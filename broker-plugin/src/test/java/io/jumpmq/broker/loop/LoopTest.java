@@ -11,7 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Loops on a thread that the test steps through, and once on real ones. */
+/** Tests loops on a thread that the test steps through. One test uses real threads. */
 class LoopTest {
     private final SteppedThread firstThread = new SteppedThread();
     private final SteppedThread secondThread = new SteppedThread();
@@ -21,7 +21,7 @@ class LoopTest {
     private final Receiver<String> note = events::add;
 
     @Test
-    void timeStandsStillForATurnAndNoLonger() {
+    void theClockIsCachedOnlyWithinATurn() {
         assertThat(first.nowMillis()).as("asked before a turn").isEqualTo(42);
         firstThread.nowMillis = 50;
         first.run(() -> {
@@ -56,7 +56,7 @@ class LoopTest {
     }
 
     @Test
-    void aRoundEndsAfterAllItsTurnsAndIncludesWhatItsEndAdds() {
+    void roundEndActionsRunAfterAllTurnsAndMayAddFurtherActions() {
         first.run(() -> first.atRoundEnd(() -> first.atRoundEnd(() -> events.add("added"))));
         first.run(() -> first.atRoundEnd(() -> events.add("round")));
         first.run(() -> first.atTurnEnd(() -> events.add("turn")));
@@ -119,7 +119,7 @@ class LoopTest {
     }
 
     @Test
-    void aCancelledTimerLeavesTheThreadAndDoesNotRunEvenIfItWasDue() {
+    void aCancelledTimerIsRemovedFromTheThreadAndDoesNotRunEvenIfItWasDue() {
         Timer timer = first.schedule(() -> events.add("cancelled"), 10);
         Runnable due = firstThread.timers.get(0);
 

@@ -13,7 +13,7 @@ class SteadyClockTest {
     private final SteadyClock clock = new SteadyClock(wall::get, nanos::get);
 
     @Test
-    void itIgnoresChangesOfTheWallClock() {
+    void theSteadyTimeIgnoresChangesOfTheWallClock() {
         assertThat(clock.nowMillis()).isEqualTo(1_700_000_000_000L);
         for (long hours : new long[] {-1, 1, -1_000_000}) {
             wall.addAndGet(TimeUnit.HOURS.toMillis(hours));

@@ -1,6 +1,6 @@
 package io.jumpmq.broker.node;
 
-/** A node with two clients. */
+/** The ids of a test node and of two client connections to it. */
 public final class TestIds {
     public static final Incarnation NODE = new Incarnation(NodeId.of(0x1234, 0x5678), 7);
     public static final ConnectionId OPERATOR = NODE.operator();

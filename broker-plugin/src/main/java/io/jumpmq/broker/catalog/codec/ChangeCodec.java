@@ -57,7 +57,10 @@ public final class ChangeCodec {
     private static final Codec<List<Candidate>> TRAILING_CANDIDATES =
             trailing(FieldCodecs.listOf(RecordCodec.of(Candidate.class)));
 
-    /** A field after the candidates, omitted when null. It begins with a zero, which older releases read as no candidates. */
+    /**
+     * An optional node id after a replica set's candidates, omitted when null. It begins with a zero, which older
+     * releases read as an empty list of candidates.
+     */
     private static final Codec<@Nullable NodeId> TRAILING_NODE = trailingNode(RecordCodec.of(NodeId.class));
 
     private static final Codec<ReplicaSet> REPLICA_SET = RecordCodec.of(
@@ -178,7 +181,7 @@ public final class ChangeCodec {
      */
     public static void require(Change change) {
         if (change instanceof Change.ReplicasChanged) {
-            return; // It is small, and names a queue that has passed this check. A failover makes thousands.
+            return; // It is small, and its queue has passed this check. A failover creates thousands of these.
         }
         int bytes = encode(change).length;
         if (bytes > Change.MAX_BYTES) {

@@ -119,7 +119,10 @@ final class FieldCodecs {
         return RecordCodec.of(type).nullable();
     }
 
-    /** Reads a record of this many bytes that has no meaning any more, as one that changes nothing. */
+    /**
+     * A codec for an obsolete record of this size. Reading skips its bytes and returns {@code harmless}, which has no
+     * effect.
+     */
     static <T> Codec<T> retired(int bytes, T harmless) {
         return new Codec<>((out, value) -> out.writeZero(bytes), in -> {
             in.skipBytes(bytes);
@@ -137,7 +140,7 @@ final class FieldCodecs {
                 in -> readItems(in, in.readLong(), item));
     }
 
-    /** Does not allocate by the count, which may be damaged. */
+    /** Reads a list's items. It does not preallocate by {@code count}, which may be corrupt. */
     private static <T> List<T> readItems(ByteBuf in, long count, Codec<T> item) {
         List<T> items = new ArrayList<>();
         for (long i = 0; i < count; i++) {
@@ -156,7 +159,10 @@ final class FieldCodecs {
         return bytes;
     }
 
-    /** UTF-8 cannot hold an unpaired surrogate: the text would be read back as a different one. */
+    /**
+     * Refuses a string with an unpaired surrogate. UTF-8 cannot encode one, so the string would be read back
+     * differently.
+     */
     private static String requireUnicode(String text) {
         for (int i = 0; i < text.length(); i++) {
             if (Character.isSurrogate(text.charAt(i))) {

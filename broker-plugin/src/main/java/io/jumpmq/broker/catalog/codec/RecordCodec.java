@@ -51,7 +51,7 @@ public final class RecordCodec<R> {
             Codec<?> override = unused.remove(component.getName());
             Codec<?> codec = override != null ? override : formats.apply(component.getGenericType());
             Method accessor = component.getAccessor();
-            accessor.setAccessible(true); // Otherwise each call checks its caller, which costs more than the call.
+            accessor.setAccessible(true); // Skips the access check, which costs more than the call itself.
             fields.add(new Field(accessor, (Codec<@Nullable Object>) codec));
         }
         if (!unused.isEmpty()) {
@@ -88,7 +88,10 @@ public final class RecordCodec<R> {
         }
     }
 
-    /** Only a constructor's own exception means damaged bytes. Anything else, such as a full heap, must remain an error. */
+    /**
+     * Unwraps an exception from a record's constructor, which indicates damaged bytes. Anything else, such as a full
+     * heap, must remain an error.
+     */
     public static RuntimeException unwrapped(ReflectiveOperationException e) {
         if (e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException refusal) {
             return refusal;

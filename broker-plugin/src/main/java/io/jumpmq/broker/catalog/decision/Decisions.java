@@ -96,7 +96,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return followedBy(List.copyOf(declared), raised);
     }
 
-    /** A command that changes nothing does not raise the catalog's version either. */
+    /** Appends the changes that raise the catalog version, unless the command itself changes nothing. */
     private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
         return changes.isEmpty() || raised.isEmpty()
                 ? changes

@@ -16,9 +16,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Keeps elastic queues and older nodes out of one cluster. An older node ignores {@code x-elastic} and declares a plain
- * queue, so all nodes must do the same while it is a member. It also cannot read the policy keys or the members'
- * weights.
+ * Keeps elastic queues and older nodes from being in the same cluster. An older node ignores {@code x-elastic} and
+ * declares a plain queue, so all nodes must do the same while it is a member. It also cannot read the policy keys or
+ * the members' weights.
  */
 public final class ElasticUpgrade {
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has elastic queues. */
@@ -110,7 +110,10 @@ public final class ElasticUpgrade {
         }
     }
 
-    /** Only queues count: an older node reads a virtual host's default, and all nodes then refuse the declarations. */
+    /**
+     * Whether a queue of this virtual host has the type elastic. The default queue type is not checked: an older node
+     * can read it, and all nodes then refuse declarations that use it.
+     */
     private static boolean usesType(VirtualHost vhost) {
         return vhost.queues().stream().anyMatch(queue -> ElasticType.isNamedIn(queue.arguments()));
     }

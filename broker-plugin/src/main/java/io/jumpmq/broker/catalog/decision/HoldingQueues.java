@@ -94,7 +94,10 @@ final class HoldingQueues {
         return added;
     }
 
-    /** An older node would take a holding queue for an ordinary one, and could not route to it. */
+    /**
+     * Refuses an older node if delayed exchanges exist. It would treat a holding queue as an ordinary one, and could
+     * not route to it.
+     */
     void requireAdmissible(Command.AdmitMember command) {
         if (command.catalogVersion() < ClusterRecord.REPLICATION
                 && catalog.vhosts().stream()

@@ -136,12 +136,18 @@ final class NodeLifecycle {
         return withFirstReplicas(catalog.cluster().admit(command, versionCeiling()), queue -> true);
     }
 
-    /** A queue that is moving by the old rules has messages on two nodes, which no replica set can describe. */
+    /**
+     * The highest catalog version that the cluster may switch to now. Replication must wait for a queue move that an
+     * older release began, because that queue has messages on two nodes, which no replica set can describe.
+     */
     private int versionCeiling() {
         return catalog.replicas().hasOldMoves() ? ClusterRecord.REPLICATION - 1 : Integer.MAX_VALUE;
     }
 
-    /** If these changes begin replication, each quorum queue that stays becomes a group of one, which the controller then grows. */
+    /**
+     * If these changes enable replication, adds a replica set with one replica for each remaining quorum queue. The
+     * controller adds the other replicas later.
+     */
     private List<Change> withFirstReplicas(List<Change> changes, Predicate<QueueRecord> stays) {
         if (catalog.cluster().replicates() || !beginReplication(changes)) {
             return changes;

@@ -23,7 +23,8 @@ public final class OlderRouters {
     private OlderRouters() {}
 
     /**
-     * Whether such a router must get a snapshot without this record instead. A snapshot lists ring waits one by one.
+     * Whether this change must be withheld from a 0.2.0 router, which gets a snapshot instead. A snapshot lists ring
+     * waits one by one, in a form that it can read.
      */
     public static boolean omits(Change change) {
         return change instanceof Change.WaitsBegun
@@ -33,12 +34,12 @@ public final class OlderRouters {
                 || change instanceof Change.ShovelDeleted;
     }
 
-    /** Whether such a router can apply a change. */
+    /** Whether a 0.2.0 router can apply a change. */
     public static boolean reads(Change change) {
         return !omits(change) && unsupported(change) == null;
     }
 
-    /** The first feature in these changes that keeps such a router from following the catalog. */
+    /** Names the first feature in these changes that a 0.2.0 router cannot read. */
     public static Optional<String> unsupportedIn(List<Change> changes) {
         return changes.stream()
                 .map(OlderRouters::unsupported)
@@ -46,14 +47,17 @@ public final class OlderRouters {
                 .findFirst();
     }
 
-    /** The feature by which a command would cut such a router off. Empty if the catalog has already done that. */
+    /**
+     * Names the feature that a command would introduce and that a 0.2.0 router cannot read. Empty if there is none, or
+     * if the catalog already contains such a feature.
+     */
     public static Optional<String> introducedBy(Command command, Catalog catalog) {
         try {
             return unsupportedIn(Decisions.decide(catalog, command))
                     .filter(feature -> unsupportedIn(catalog.snapshot()).isEmpty());
         } catch (AmqpException e) {
             return Optional
-                    .empty(); // The cluster's decision reports the error, unless an earlier command removes the cause.
+                    .empty(); // If the command still fails when the cluster decides it, the error is reported then.
         }
     }
 

@@ -19,15 +19,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue's {@link ReplicaSet} while a decision changes it. Every transition is here, and each keeps these rules:
+ * A working copy of one queue's {@link ReplicaSet}, which is edited while a command is decided. Every transition is
+ * here, and each keeps these rules:
  *
  * <ul>
- *   <li>Only a replica in sync becomes the leader, and always in a new epoch.
- *   <li>Only the leader adds a replica to the in-sync set, as long as one in that set can serve.
- *   <li>A replica in sync whose node restarts becomes a candidate, since its disk may have been set back.
- *   <li>A slow or unreachable replica leaves that set only while the minimum stays in it.
- *   <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
- *   <li>The minimum is a majority of the replicas, but rises only as far as replicas are in sync.
+ * <li>Only a replica in sync becomes the leader, and always in a new epoch.
+ * <li>Only the leader adds a replica to the in-sync set, as long as one in that set can serve.
+ * <li>A replica in sync whose node restarts becomes a <i>candidate</i>, since its disk may have been restored to an
+ *     earlier state. It leads only after its progress was compared with that of other candidates.
+ * <li>A slow or unreachable replica leaves that set only if the <i>minimum</i> number of replicas stays in it.
+ * <li>A replica that may have lost data leaves it in any case, unless the queue never promised a second copy.
+ * <li>The minimum is a majority of the replicas, but rises only as far as replicas are in sync.
  * </ul>
  *
  * <p>The one exception is {@link #force}, which an operator asks for.
@@ -86,7 +88,8 @@ final class ReplicaDraft {
         }
         switch (request.kind()) {
             case ADD_IN_SYNC -> {
-                // A lost leader would be replaced in the same step, by a replica that no version has shown in sync.
+                // Ignore a leader that is cut off. This same step would replace it, possibly by a replica that was
+                // never recorded as in sync.
                 if (has(node) && !inSync.contains(node) && reachesMinimum(leader.node())) {
                     addToSync(node);
                     dismissCandidates();
@@ -102,7 +105,7 @@ final class ReplicaDraft {
                     lead(node);
                     seen = request.seen();
                     if (preferred == null && !node.equals(successor)) {
-                        preferred = node; // The old leader's disk is slow or full, so it would only hand over again.
+                        preferred = node; // Do not return to the old leader, whose disk is slow or full.
                     }
                 }
             }
@@ -135,7 +138,10 @@ final class ReplicaDraft {
         dismiss(node);
     }
 
-    /** Only a leader's request shows that the replicas in sync still run. Until then, the candidates may be needed to replace them. */
+    /**
+     * Drops the candidates if the minimum is in sync. Call it only for a leader's request, which proves that the
+     * in-sync replicas still run. Until then, a candidate may be needed to replace them.
+     */
     private void dismissCandidates() {
         if (inSync.size() >= minimum) {
             candidates.clear();
@@ -161,8 +167,9 @@ final class ReplicaDraft {
     }
 
     /**
-     * Replaces a quorum queue's leader if it is down, or if it is cut off from the minimum and another replica is not. The new leader
-     * meets neither condition, so the same cuts never cause a second failover.
+     * Replaces a quorum queue's leader if it is down, or if it reaches fewer than the minimum of replicas while another
+     * replica reaches enough. The new leader meets neither condition, so the same partition never causes a second
+     * failover.
      */
     private void replaceLostLeader() {
         NodeId old = leader.node();
@@ -177,7 +184,10 @@ final class ReplicaDraft {
         return availability.reached(node, replicas) >= minimum;
     }
 
-    /** Rule 10: a restart looks the same whether or not the disk was set back, so it counts as a possible loss of data. */
+    /**
+     * Turns the in-sync replica of a restarting node into a candidate. Every restart counts as a possible loss of data,
+     * because it looks the same whether or not the disk was restored to an earlier state.
+     */
     void restarting(NodeId node, Map<Long, Progress> progress, boolean isRestored) {
         Replica replica = before.replicaOn(node);
         if (isQuorum && replica != null && (inSync.contains(node) || before.isCandidate(node)) && !isOnlyCopy()) {
@@ -189,14 +199,15 @@ final class ReplicaDraft {
         }
     }
 
-    /** Whether the queue never promised a second copy. */
+    /** Whether the queue has confirmed its messages with a single copy. */
     private boolean isOnlyCopy() {
         return minimum == 1 && inSync.size() == 1 && candidates.isEmpty();
     }
 
     /**
-     * Rule 10: when no replica in sync is up, a candidate leads without a wait if a majority can be compared that is
-     * not all from backups, or all that are left. That also finds a disk that was set back without a mark.
+     * Elects a candidate at once if no in-sync replica is up and enough candidates can be compared: a majority that is
+     * not all from backups, or all remaining candidates. The comparison also exposes a restored disk that is not marked
+     * as a backup.
      */
     private void chooseCandidate() {
         if (candidates.isEmpty() || inSync.stream().anyMatch(availability::isUp)) {
@@ -215,7 +226,10 @@ final class ReplicaDraft {
                 .toList();
     }
 
-    /** If any compared candidate has every safe record, the most advanced one has them too. */
+    /**
+     * Makes the candidate with the most progress the leader. If any of these candidates has every safe record, that one
+     * has them too.
+     */
     private void electFurthest(List<Candidate> compared) {
         Comparator<Candidate> furthestFirst =
                 Comparator.comparing(Candidate::progress).reversed().thenComparing(Candidate::node, bestLeaderFirst());
@@ -253,9 +267,9 @@ final class ReplicaDraft {
         }
         NodeId remaining = replicas.get(0).node();
         if (isQuorum) {
-            lead(remaining); // It cannot serve as leader, because it is not in sync.
+            lead(remaining); // The queue stays down, because this replica is not in sync.
         } else {
-            force(remaining); // A classic queue keeps what its move has copied.
+            force(remaining); // A classic queue continues with the messages copied so far.
         }
     }
 
@@ -348,7 +362,9 @@ final class ReplicaDraft {
         }
     }
 
-    /** Remembers the first leader that was replaced, until it leads again or loses its replica. */
+    /**
+     * Records the first leader that was replaced as the preferred leader, until it leads again or loses its replica.
+     */
     private void updatePreferred() {
         NodeId node = preferred == null ? before.leader().node() : preferred;
         boolean isDisplaced = isQuorum

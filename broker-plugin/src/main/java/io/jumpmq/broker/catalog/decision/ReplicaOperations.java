@@ -73,7 +73,9 @@ final class ReplicaOperations {
         return edit(queue, set, draft -> draft.transfer(node));
     }
 
-    /** A move to the node that leads the queue cancels a move that is running. */
+    /**
+     * Starts to move a queue to a node. If that node already leads the queue, this cancels any running move instead.
+     */
     List<Change> move(QueueRecord queue, NodeId node) {
         requireStarted(node);
         ReplicaSet existing = queue.replicas();
@@ -94,7 +96,10 @@ final class ReplicaOperations {
                 : edit(queue, set, draft -> draft.move(node, replacedBy(node, queue, set)));
     }
 
-    /** The replica that a move drops: the leader's, unless another zone would have more replicas than the leader's. */
+    /**
+     * Chooses the replica that a move drops: the leader's, unless another zone would have more replicas than the
+     * leader's zone.
+     */
     private NodeId replacedBy(NodeId target, QueueRecord queue, ReplicaSet set) {
         NodeId leader = set.leader().node();
         if (!catalog.cluster().allKnow(ZONED_MOVES)) {

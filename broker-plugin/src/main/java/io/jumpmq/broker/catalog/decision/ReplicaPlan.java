@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One decision about the replicas of any number of queues. It counts the leads and store ids that it has given so far, so that the
- * queues of a lost node spread over the others. Changes nothing.
+ * Plans the replica changes of one command, for any number of queues. It counts the leaders and store ids that it has
+ * assigned so far, so that the queues of a lost node spread over the others. It changes no state.
  */
 final class ReplicaPlan {
     private final Catalog catalog;
@@ -39,7 +39,7 @@ final class ReplicaPlan {
         this(catalog, catalog.cluster().availability());
     }
 
-    /** A plan that begins with a change of availability. */
+    /** Creates a plan that first changes which nodes are available. */
     ReplicaPlan(Catalog catalog, NodeAvailability availability) {
         this.catalog = catalog;
         this.availability = availability;
@@ -49,7 +49,7 @@ final class ReplicaPlan {
         }
     }
 
-    /** The same decision starts this incarnation. */
+    /** Tells the plan that the same command also starts this incarnation of a node. */
     ReplicaPlan starting(Incarnation node) {
         starting = node;
         return this;
@@ -75,7 +75,10 @@ final class ReplicaPlan {
         return this;
     }
 
-    /** Grants the first possible request for each queue; that raises the version, so any further one is stale. */
+    /**
+     * Grants the first possible request for each queue. That raises the replica set's version, so further requests for
+     * the queue are stale.
+     */
     ReplicaPlan grant(List<ReplicaRequest> requests) {
         for (ReplicaRequest request : requests) {
             VirtualHost vhost = catalog.vhost(request.vhost());
@@ -126,7 +129,10 @@ final class ReplicaPlan {
                 : Objects.requireNonNull(catalog.incarnation(node));
     }
 
-    /** Reserves one of a started member's free catch-ups, if it has any. */
+    /**
+     * Reserves capacity for one more replica to catch up on a node. Returns false if the node has none left, or is not
+     * a member that has started.
+     */
     boolean reserveCatchUp(NodeId node) {
         return catalog.cluster().member(node) != null
                 && catalog.incarnation(node) != null

@@ -44,7 +44,7 @@ final class RingWaitDecisions {
     private final Map<String, RingDraft> rings = new TreeMap<>();
     private final Set<Long> deleted = new HashSet<>();
 
-    /** No queue waits for these, because their detours keep their keys in order. */
+    /** The ids of retiring queues. No queue waits for them, because their detours keep their keys in order. */
     private final Set<Long> retiring = new HashSet<>();
 
     private final Set<Change> ended = new HashSet<>();
@@ -131,8 +131,9 @@ final class RingWaitDecisions {
     }
 
     /**
-     * A bind takes keys from every queue of its ring, and one change stands for all of these waits. A queue that also
-     * gains keys is left out, because it must get its epoch only after all waits of that epoch.
+     * Adds the new waits, combining those with the same waiting queues into one change, since one bind takes keys from
+     * every queue of a ring. A queue that also gains keys is not combined, because it must get its new epoch only after
+     * all waits of that epoch.
      */
     private void addGrouped(List<Change> changes) {
         Set<Long> gaining = new HashSet<>();
@@ -180,8 +181,10 @@ final class RingWaitDecisions {
     }
 
     /**
-     * @param member null for an empty ring, whose keys come from the queues that left it last and still have unsettled
-     *     messages
+     * Returns the queues that held a ring member's keys before the change.
+     *
+     * @param member null if the ring was empty. The result is then the queues that left it last and still have
+     *     unsettled messages
      */
     private List<Losing> previousOwners(String exchange, @Nullable RingMember member) {
         if (member == null) {
@@ -214,7 +217,10 @@ final class RingWaitDecisions {
         }
     }
 
-    /** A deleted queue has no leader that could report. Its wait ends as soon as no earlier wait holds that queue. */
+    /**
+     * Ends the waits for deleted queues, which have no leader to report that they are finished. Such a wait ends as
+     * soon as the deleted queue is not itself held back by an earlier wait.
+     */
     private void endThoseOfDeletedQueues(List<Change> changes) {
         Stream<RingWait> earlier = ringWaits.losingQueues().stream()
                 .filter(id -> ringWaits.queue(id) == null || deleted.contains(id))

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides the commands that end {@linkplain RingWait ring waits} that have finished, have timed out or are released.
+ * Decides the commands that end {@linkplain RingWait ring waits}. A wait ends normally when the queue that lost keys
+ * has settled its older messages. It is abandoned when it times out or an operator releases the ring; the catalog then
+ * records a {@link LostOrder}, because messages of a key may be processed out of order.
  */
 final class RingWaitEndings {
     private RingWaitEndings() {}
@@ -65,7 +67,10 @@ final class RingWaitEndings {
         return new Change.OrderLost(vhost.name(), ringWait.exchange(), lost);
     }
 
-    /** Records the loss of order once for each ring change, and then ends the waits. */
+    /**
+     * Returns the changes that abandon these waits: one {@link LostOrder} for each ring change that began them,
+     * followed by the end of each wait.
+     */
     private static List<Change> giveUp(VirtualHost vhost, Map<RingWait, Cause> causes) {
         List<Change> changes = new ArrayList<>();
         Set<Long> epochs = new HashSet<>();

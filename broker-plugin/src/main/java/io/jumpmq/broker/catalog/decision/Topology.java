@@ -87,7 +87,7 @@ final class Topology {
             return List.of(declared);
         }
         List<Change> changes = new ArrayList<>(holding.declare(
-                vhost, declare)); // The holding queue comes first, since publishers see each change at once.
+                vhost, declare)); // Declare the holding queue first, since publishers see each change at once.
         changes.add(declared);
         return changes;
     }
@@ -182,7 +182,7 @@ final class Topology {
         }
     }
 
-    /** Arguments without a queue type mean a classic queue. */
+    /** Removes an explicit queue type classic before arguments are compared, since it is the same as naming no type. */
     private static FieldTable typed(FieldTable arguments) {
         LongString type = new LongString("classic".getBytes(UTF_8));
         return type.equals(arguments.get(QueueArguments.TYPE)) ? arguments.without(QueueArguments.TYPE) : arguments;
@@ -202,7 +202,9 @@ final class Topology {
                         vhost.name(), bind.source(), bind.kind(), bind.destination(), bind.key(), bind.arguments()));
     }
 
-    /** The HTTP API could create a name that is too long for AMQP, and no client could then use it. */
+    /**
+     * Refuses a name that is too long for AMQP. The HTTP API could otherwise create an object that no client can use.
+     */
     static void requireShort(String what, String text) {
         if (!ShortString.fits(text)) {
             throw new AmqpException(

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  * declaration, so all nodes must refuse it. It cannot read such a policy at all, so the policy must not be proposed.
  */
 public final class UnlimitedDeliveries {
-    /** The first {@linkplain ClusterRecord#version catalog version} that has them. */
+    /** The first {@linkplain ClusterRecord#version catalog version} that allows negative delivery limits. */
     private static final int VERSION = 3;
 
     private UnlimitedDeliveries() {}
 
     /**
-     * Checks a command.
+     * Checks that all members support a command's negative delivery limit, if it has one.
      *
-     * @return the changes that must precede it: a cluster that no second node has joined yet has not raised its version
-     * @throws AmqpException PRECONDITION_FAILED when it has a negative delivery limit that a node of the cluster would not understand
+     * @return the changes that raise the catalog version, which a cluster with only its founding node has not done yet
+     * @throws AmqpException PRECONDITION_FAILED if a member does not support the limit
      */
     public static List<Change> requireKnown(Command command, ClusterRecord cluster) {
         if (cluster.founded() == null

@@ -34,8 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the catalog on its own loop and takes commands from any other. Each command goes through the log, which calls back to
- * have it decided and applied.
+ * Runs the catalog on its own loop, and accepts commands from any other loop. Each command goes through the {@link
+ * CatalogLog}, which calls back to have it decided and applied.
  */
 public final class CatalogActor implements CatalogLog.Machine {
     /** The most characters of a command that a report shows. */
@@ -90,7 +90,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         groupSize = Math.min(size, ClusterRecord.MAX_MEMBERS);
     }
 
-    /** Refuses the commands that {@link OlderRouters} cannot follow, while the supplier names one that is running. */
+    /**
+     * Makes this actor refuse commands that {@linkplain OlderRouters 0.2.0 routers} cannot read, whenever the supplier
+     * returns the name of such a router that is running.
+     */
     public void protectRouters(Supplier<Optional<String>> older) {
         olderRouter = older;
     }
@@ -124,7 +127,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         catalog.reserveQueueIds(highestQueue);
     }
 
-    /** A queue that was stored before nodes had identities belongs to this node, since there were no clusters then. */
+    /**
+     * Assigns a queue that was stored without a node identity to this node. Releases that stored such queues had no
+     * clusters.
+     */
     private Change adopted(Change change) {
         if (change instanceof Change.QueuePlaced placed && placed.home().node().equals(Incarnation.UNKNOWN)) {
             return new Change.QueuePlaced(
@@ -268,15 +274,16 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * A command that waits for all nodes is proposed alone, because the commands after it must not run if that wait
-     * fails.
+     * Proposes a sequence of pipelined commands. A command that waits for all nodes is proposed alone, because the
+     * commands after it must not run if that wait fails.
      */
     private void onSequence(Sequence asked) {
         int count = 0;
         while (count < asked.commands.size() && !AwaitArgument.isGiven(asked.commands.get(count))) {
             count++;
         }
-        // Also with no-wait: a later answer on the same connection tells the client that the change is made.
+        // No-wait commands wait for propagation too, because any later answer on the connection tells the client that
+        // they are done.
         Scope scope = isAwaitedByAll(asked.user, asked.awaited) ? Scope.ALL : Scope.PROPAGATION;
         if (count <= 1 || scope == Scope.ALL || olderRouter.get().isPresent()) {
             propose(asked.first(), scope);
@@ -291,7 +298,7 @@ public final class CatalogActor implements CatalogLog.Machine {
                         afterApplying(outcomes -> onSequenceAnswered(asked, outcomes))));
     }
 
-    /** The whole sequence shares one wait for the other nodes, so pipelining is kept. */
+    /** Answers a sequence of commands after one shared wait for the other nodes, so that pipelining stays effective. */
     private void onSequenceAnswered(Sequence asked, List<CatalogLog.Outcome> outcomes) {
         Runnable answer = () -> asked.answer.accept(outcomes);
         if (outcomes.get(0).failure() == null) {
@@ -309,7 +316,7 @@ public final class CatalogActor implements CatalogLog.Machine {
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
     }
 
-    /** This node's settings travel with the command, so that all nodes decide alike. */
+    /** Adds this node's default group size and leader placement to a declaration, so that all nodes decide it alike. */
     private Command withDefaults(Command.DeclareQueue queue) {
         Command.DeclareQueue sized = catalog.cluster().replicates() ? queue.withGroupSize(groupSize) : queue;
         return spreadsQueues ? sized.spread() : sized;
@@ -354,9 +361,10 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * An error during the decision changes nothing, and is returned to the caller. Later steps must not fail.
+     * Runs a proposal, and reports any error to its request. An error while deciding changes nothing, but one while
+     * applying is rethrown, because the catalog is then half changed.
      *
-     * @param request receives the result
+     * @param request receives the error
      */
     private void carryOut(List<Command> asked, Request request, Runnable proposal) {
         try {

@@ -83,7 +83,7 @@ public interface CatalogLog {
         /** The changes that lead to the present state. */
         List<Change> snapshot();
 
-        /** Long work on the catalog's loop calls this between its steps, so that the node's heartbeats go on. */
+        /** Called between the steps of long work on the catalog's loop, so that the node keeps sending heartbeats. */
         default void noteProgress() {}
 
         Catalog catalog();
@@ -104,7 +104,7 @@ public interface CatalogLog {
          */
         record Refused(int index, AmqpException reason) implements Outcome {}
 
-        /** This node's disk is full. Deletions never get this outcome. */
+        /** The outcome of a batch that is refused because this node's disk is full. Deletions never get it. */
         static Outcome noRoom() {
             return new Refused(
                     -1,

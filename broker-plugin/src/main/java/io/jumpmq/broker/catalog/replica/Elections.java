@@ -16,7 +16,10 @@ public record Elections(List<Election> latest) {
 
     public static final int KEPT = 10_000;
 
-    /** The minimum length of the result of {@link #since}. A shorter list therefore lacks no earlier election. */
+    /**
+     * The minimum length of the result of {@link #since}. A shorter result therefore contains all elections from the
+     * start.
+     */
     public static final int EXCERPT = 32;
 
     /**
@@ -40,7 +43,10 @@ public record Elections(List<Election> latest) {
         return new Elections(all.subList(Math.max(0, all.size() - KEPT), all.size()));
     }
 
-    /** The newest elections, and all that a node needs for a comparison if it has applied the log up to this index. */
+    /**
+     * Returns the newest elections, going back far enough to compare histories with a node that has applied the log up
+     * to this index.
+     */
     public Elections since(long index) {
         int first = Math.min(countUpTo(index) - 1, latest.size() - EXCERPT);
         return first <= 0 ? this : new Elections(latest.subList(first, latest.size()));
@@ -52,8 +58,8 @@ public record Elections(List<Election> latest) {
     }
 
     /**
-     * Whether two nodes that have both applied the log up to this index have applied different entries. They may have, too, if the
-     * elections of that time are no longer kept.
+     * Whether two nodes that have both applied the log up to this index may have applied different entries. It is also
+     * true if the elections of that time are no longer kept.
      */
     public boolean conflictsWith(Elections other, long index) {
         long from = Math.max(completeFrom(), other.completeFrom());

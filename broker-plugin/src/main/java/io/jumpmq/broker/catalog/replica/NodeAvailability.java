@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Which nodes can take leaders and replicas, as the cluster has agreed. Decisions read it, so all nodes choose alike. It only guides
- * their choices: no message is lost if it is wrong.
+ * The cluster's agreed view of which nodes can take leaders and replicas. Catalog decisions read it, so all nodes
+ * choose alike. It only guides those choices: no message is lost if it is wrong.
  *
  * @param version rises with each change, so that a report from a deposed controller can be told from a current one
  * @param down the nodes that the controller cannot reach
@@ -20,7 +20,7 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
 
     public static final NodeAvailability ALL = new NodeAvailability(0, List.of(), List.of(), List.of());
 
-    /** Two nodes of which at least one does not hear the other. */
+    /** A broken link: two nodes of which at least one receives no heartbeats from the other. */
     public record Cut(NodeId one, NodeId other) {
         /** Returns an equal cut for either order of the nodes. */
         public static Cut between(NodeId a, NodeId b) {
@@ -54,7 +54,7 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
         return isUp(node) && !isDrained(node);
     }
 
-    /** Whether both nodes are up and hear each other. */
+    /** Whether both nodes are up and can reach each other. */
     public boolean connects(NodeId a, NodeId b) {
         return isUp(a) && isUp(b) && !cuts.contains(Cut.between(a, b));
     }

@@ -17,16 +17,17 @@ import org.jspecify.annotations.Nullable;
  * @param minimum how many replicas must be in sync for a record to become safe
  * @param size how many replicas the declaration or an operator asked for; see {@code QueueRecord.targetReplicas}
  * @param version rises with each change; a {@code ReplicaRequest} for another version is skipped
- * @param seen positions up to here may have been delivered before this epoch; {@link Long#MAX_VALUE} unless it began with a hand-over
- * @param restartEpoch the last epoch that began with the restart of the only replica, which may have reused positions; claims from earlier
- *     epochs are void
- * @param successor the replica that the leader is to hand over to, once that is in sync
- * @param leaving the replica that is dropped after that hand-over
+ * @param seen positions up to here may have been delivered before this epoch; {@link Long#MAX_VALUE} unless the epoch
+ *     began with a leader transfer
+ * @param restartEpoch the last epoch that began with the restart of the only replica. That replica may have reused
+ *     positions, so consumers cannot reclaim deliveries from earlier epochs
+ * @param successor the replica that is to become the leader, once it is in sync
+ * @param leaving the replica that is dropped after that leader transfer
  * @param isMove whether the successor was added to replace the leaving replica
- * @param candidates the replicas that were in sync when their nodes restarted. No record becomes safe while there are any, so one that
- *     has not lost data still has every safe record
- * @param preferred the replica that should lead instead: the leader before a failover or a drain, or the one that an operator has
- *     chosen. Null if that replica leads
+ * @param candidates the replicas that were in sync when their nodes restarted. No record becomes safe while there are
+ *     any, so a candidate that has not lost data still has every safe record
+ * @param preferred the replica that should lead instead: the leader before a failover or a drain, or the one that an
+ *     operator has chosen. Null if that replica leads
  */
 public record ReplicaSet(
         List<Replica> replicas,
@@ -52,7 +53,7 @@ public record ReplicaSet(
     private static final long POSITIONS_PER_EPOCH = 1L << 36;
 
     /**
-     * A replica, and the progress that its node found on disk at its start.
+     * A replica that was in sync when its node restarted, with the progress that the node found on disk.
      *
      * @param isRestored whether it comes from a backup, and so is known to lack later records
      */
@@ -124,7 +125,10 @@ public record ReplicaSet(
         return inSync.contains(node) || isIntactCandidate(node);
     }
 
-    /** Rule 10: whether a node has an intact candidate and reaches the minimum, while no replica in sync does. */
+    /**
+     * Whether a node may ask for an election: it has an intact candidate and reaches the minimum of replicas, while no
+     * replica in sync reaches that many.
+     */
     public boolean mayElect(NodeId node, NodeAvailability availability) {
         Predicate<NodeId> reachesMinimum = from -> availability.reached(from, replicas) >= minimum;
         return isIntactCandidate(node)
@@ -137,7 +141,7 @@ public record ReplicaSet(
         return inSync.contains(leader.node());
     }
 
-    /** The leader's replica. */
+    /** The leader's node and the id under which it stores the queue's messages. */
     public QueueSite site() {
         return new QueueSite(
                 leader, Objects.requireNonNull(replicaOn(leader.node())).storeId());
@@ -158,7 +162,7 @@ public record ReplicaSet(
         return inSync.stream().filter(isOnline).count() >= minimum;
     }
 
-    /** Whether the queue needs this node's replica to have its minimum online. */
+    /** Whether fewer than the minimum of in-sync replicas would be online without this node. */
     public boolean isCritical(NodeId node, Predicate<NodeId> isOnline) {
         return inSync.contains(node) && !hasMinimum(isOnline.and(other -> !other.equals(node)));
     }
