@@ -61,10 +61,8 @@ final class OpenBackup implements Backup {
     }
 
     private void open() throws IOException {
-        Manifest catalog =
-                Manifest.read(disks
-                        .catalog()); // Read first, because a later snapshot may omit a queue that still has messages in
-                                     // this backup.
+        // Read first, because a later snapshot may omit a queue that still has messages in this backup.
+        Manifest catalog = Manifest.read(disks.catalog());
         openMessages();
         long generation = catalog.last();
         Watermark flushed = flushed(CATALOG, generation, Segment.HEAD_BYTES);
@@ -87,9 +85,8 @@ final class OpenBackup implements Backup {
 
     private void openMessages() throws IOException {
         long first = Manifest.read(disks.messages()).first();
-        Watermark flushed = Watermark.read(disks
-                .messages()); // Read after the manifest, so that it covers the copies of messages from segments that
-                              // were compacted away.
+        // Read after the manifest, so that it covers the copies of messages from segments that were compacted away.
+        Watermark flushed = Watermark.read(disks.messages());
         for (long number = first; number < flushed.number(); number++) {
             add(MESSAGES, Segment.name(number), Long.MAX_VALUE);
         }

@@ -108,7 +108,8 @@ class CrashIT {
     private volatile Map<String, Known> ledger = new ConcurrentHashMap<>();
 
     /**
-     * The messages that were fetched after the previous round. That is written lazily, so a kill may bring them back.
+     * The messages that were fetched after the previous round. Their deletions are written lazily, so a kill may bring
+     * them back.
      */
     private volatile Map<String, Known> fetched = Map.of();
 
@@ -378,7 +379,7 @@ class CrashIT {
         }
         if (end == End.STOP) {
             synchronized (acknowledging) {
-                enough = true; // The broker ignores frames that are sent after a connection's close.
+                enough = true; // Stop acknowledging: the broker ignores frames after a connection's close.
             }
             consuming.close();
             connection.close();

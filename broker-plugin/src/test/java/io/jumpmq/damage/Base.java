@@ -30,7 +30,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
     private static final int TRIES = 100;
     private static final int MAX_PUBLISHED = 1500;
 
-    /** Runs several processes in turn on the same directory, and keeps a base from each. */
+    /** Runs several broker processes in turn on the same directory, and saves a copy of it after each. */
     static List<Base> make(Path folder, int count, SplittableRandom random) throws Exception {
         List<Base> bases = new ArrayList<>();
         Path living = folder.resolve("living");
@@ -119,7 +119,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         return new Base(directory, whole, states, owed, log);
     }
 
-    /** The digest of a ring is known only if a client has asked for it. */
+    /** Whether a state matches the expected one. Only the ring digests that a client had asked for are compared. */
     static boolean isSame(Ledger.State expected, Ledger.State found) {
         return expected.topology().equals(found.topology())
                 && expected.rings().entrySet().stream()
@@ -132,7 +132,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         return states.stream().anyMatch(state -> isSame(state, found));
     }
 
-    /** The queue of each message, by the number that the log has for it. */
+    /** Maps the queue ids in the message log to queue names. */
     Map<Long, String> queueNames() {
         Map<String, String> queueOf = new HashMap<>();
         whole.queues().forEach((queue, names) -> names.forEach(name -> queueOf.put(name, queue)));

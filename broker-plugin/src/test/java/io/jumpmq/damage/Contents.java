@@ -51,7 +51,7 @@ record Contents(
     private static final int POLL_MILLIS = 2;
     private static final String AT = "@";
 
-    /** A message's place, by which it is reported. */
+    /** Formats a message's queue and position, by which a damaged message is reported. */
     static String place(String queue, long position) {
         return queue + AT + position;
     }

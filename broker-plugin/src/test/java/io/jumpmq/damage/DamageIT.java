@@ -34,7 +34,7 @@ class DamageIT {
     private Path temporary = Path.of("");
 
     @Test
-    void damageIsRefusedOrSkippedAndNeverSilent() throws Exception {
+    void damageFailsTheStartOrIsQuarantinedAndNeverLosesDataSilently() throws Exception {
         String given = System.getProperty("damage.folder");
         if (given == null) {
             damage(temporary);

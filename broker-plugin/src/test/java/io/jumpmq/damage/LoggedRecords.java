@@ -30,7 +30,7 @@ final class LoggedRecords {
     private static final int QUEUE_DELETED = 5;
     private static final int FLUSHED = 7;
 
-    /** Where a message's record is found. */
+    /** Identifies a message by its queue id and position. */
     record Key(long queue, long position) {}
 
     /** One record, from {@code offset} to {@code end}. The bytes up to the next record are padding. */

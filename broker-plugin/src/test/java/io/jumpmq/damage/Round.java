@@ -24,7 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** One piece of damage to a copy of a base, and all checks that must then hold. */
+/** One test round: damages a copy of an intact directory in one place, and runs all checks that must then hold. */
 final class Round {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int FILLER_BYTES = 1 << 20;
@@ -74,7 +74,11 @@ final class Round {
         violations.add(what.replaceAll("\\s+", " "));
     }
 
-    /** @param launcher whether the broker gets a process of its own */
+    /**
+     * Runs the round.
+     *
+     * @param launcher whether the broker gets a process of its own
+     */
     void run(boolean launcher) throws Exception {
         damage.apply(directory);
         Path damaged = directory.resolve(damage.file());

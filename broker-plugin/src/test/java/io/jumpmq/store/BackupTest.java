@@ -41,7 +41,7 @@ class BackupTest {
     }
 
     @Test
-    void theCopyHoldsExactlyOneMomentThoughItsSegmentsAreDeletedMeanwhile() throws IOException {
+    void aBackupIsAConsistentSnapshotEvenIfItsSegmentsAreDeletedDuringTheCopy() throws IOException {
         work(200);
         Map<Long, String> expected = node.contents();
         Backup backup = node.store.messages().backup();

@@ -549,12 +549,10 @@ final class BrokerStory extends Story {
     private void advance(long millis) {
         settle();
         if (millis < 0) {
-            elapse(
-                    SimulatedNode
-                            .WRITE_BEHIND_MILLIS); // Fires pending timers, because simulated timers follow the clock
-                                                   // backwards.
+            // Fires pending timers, because simulated timers follow the clock backwards.
+            elapse(SimulatedNode.WRITE_BEHIND_MILLIS);
             if (clients.stream().anyMatch(client -> client.peer.isHeldByAlarm())) {
-                return; // The blocked messages would arrive before they were sent.
+                return; // Setting the clock back would make blocked messages arrive before they were sent.
             }
         }
         elapse(millis);
@@ -684,7 +682,7 @@ final class BrokerStory extends Story {
             if (FANNED_OUT.contains(kind)) {
                 peer.send(CONFIRMS, new Method.QueueBind(kind.name(), ALL, "", false, FieldTable.EMPTY));
             }
-            peer.send(CONFIRMS, declare); // Its answer proves that the binding exists too.
+            peer.send(CONFIRMS, declare); // The answer also proves that the binding exists.
             declaring.add(kind);
             declaring.add(kind);
         }
@@ -810,7 +808,7 @@ final class BrokerStory extends Story {
             one.copy.mayDie();
             switch (how.nextInt(4)) {
                 case 0 -> {
-                    if (!one.dead) { // A dead letter's requeue does not count for an original that a crash left.
+                    if (!one.dead) { // Requeuing a dead letter does not raise the count of its original.
                         one.copy.returns++;
                     }
                     peer.send(CONSUMES, new Method.BasicNack(one.tag, false, true));
@@ -1001,12 +999,12 @@ final class BrokerStory extends Story {
             if (!dead) {
                 Client holder = copy.holder;
                 if (holder != null && holder != this) {
-                    holder.peer.listen(); // Its channel may have been closed without its noticing.
+                    holder.peer.listen(); // The holder may not have seen its channel close yet.
                     copy.holder = holder.lost ? null : holder;
                 }
                 for (Client other : clients) {
                     if (other != this && other.acknowledged.contains(copy)) {
-                        other.peer.listen(); // A closed channel may have voided its acknowledgement.
+                        other.peer.listen(); // If its channel has closed, its acknowledgement is void.
                         copy.acknowledged &= !other.lost;
                     }
                 }

@@ -33,13 +33,13 @@ class DamagedNodeTest {
             new MessageProperties(null, null, null, 2, null, null, null, null, null, null, null, null, null, null);
 
     @Test
-    void damagedMessagesHarmNoOthers() {
+    void damagedMessagesDoNotAffectOtherMessages() {
         run(1, 150);
     }
 
     @Test
     @Tag("long")
-    void damagedMessagesHarmNoOthersWithManySeeds() {
+    void damagedMessagesDoNotAffectOtherMessagesWithManySeeds() {
         run(100_000, 20_000);
     }
 

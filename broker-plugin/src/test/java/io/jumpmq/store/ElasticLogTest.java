@@ -20,7 +20,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an elastic queue needs of its log: buckets, loads by position, its assignment table and state records. */
+/**
+ * What an elastic queue needs from its log: the bucket of each message, reads by position, its assignment table, and
+ * records of its own state.
+ */
 class ElasticLogTest {
     private static final long UNLIMITED = Long.MAX_VALUE / 2;
 
@@ -69,7 +72,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aLoadTakesTheMostUrgentPositionsThatFitAndSkipsAbsentOnes() {
+    void aLoadReadsTheFirstRequestedPositionsUpToItsByteLimitAndSkipsMissingOnes() {
         put(0, 10, 1000);
         replica.call(log -> log.delete(8));
 
@@ -81,7 +84,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aLoadReadsNeighboursOnDiskTogetherInWhateverOrderTheyWereAskedFor() {
+    void aLoadCombinesReadsOfAdjacentMessagesWhateverTheRequestedOrder() {
         put(0, 10, 1000);
         int before = replica.disk.reads();
 
@@ -91,7 +94,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aStartKnowsTheBucketsOfMessagesThatItCannotRead() throws IOException {
+    void theBucketOfAnUnreadableMessageSurvivesRestartsAndCompaction() throws IOException {
         put(0, 3, 100);
         restart(2);
         assertThat(replica.disk.damage("<1>".getBytes(UTF_8))).isTrue();
@@ -122,7 +125,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aStateRecordOutlivesItsSegmentAndIsNeverLoadedAsAMessage() throws IOException {
+    void aStateRecordSurvivesCompactionAndIsNeverLoadedAsAMessage() throws IOException {
         putState(0, "paused");
         put(1, 2, 100);
         putState(5_000, "alone in its index block");
@@ -167,7 +170,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void theLastTableOutlivesItsSegmentAndRestarts() throws IOException {
+    void theLatestAssignmentTableSurvivesCompactionAndRestarts() throws IOException {
         saveTable("first");
         saveTable("second");
         for (int starts = 1; starts < 4; starts++) {
@@ -179,7 +182,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aTableWaitsForDiskSpaceAndDelaysNothing() throws IOException {
+    void anAssignmentTableWaitsForDiskSpaceWithoutDelayingMessages() throws IOException {
         put(0, 3, 40_000);
         replica.disk.room(0);
         put(3, 4, 40_000); // Uses up the prepared segment file.
@@ -201,7 +204,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aTableIsDeletedWithItsQueue() throws IOException {
+    void anAssignmentTableIsDeletedWithItsQueue() throws IOException {
         saveTable("kept");
         replica.call(log -> log.deleteQueue());
         saveTable("late");
@@ -211,7 +214,7 @@ class ElasticLogTest {
     }
 
     @Test
-    void aDamagedTableIsReportedAndCostsNoMessage() throws IOException {
+    void aDamagedAssignmentTableIsReportedAndNoMessageIsLost() throws IOException {
         put(0, 1, 100);
         saveTable("first");
         saveTable("second");

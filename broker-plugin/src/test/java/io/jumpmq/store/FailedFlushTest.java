@@ -53,7 +53,7 @@ class FailedFlushTest {
     }
 
     @Test
-    void aMessageThatAStartHasFoundSurvivesAPowerLoss() throws IOException {
+    void aMessageRecoveredFromThePageCacheSurvivesALaterPowerLoss() throws IOException {
         SimulatedDisk disk = afterFailedFlush();
         SteppedReplica restarted = new SteppedReplica(replica.catalog.kill(), disk);
         assertThat(restarted.contents()).containsOnlyKeys(0L, 1L);
@@ -62,7 +62,7 @@ class FailedFlushTest {
     }
 
     @Test
-    void aMessageThatARepairHasFoundSurvivesAPowerLoss() throws IOException {
+    void aMessageThatARepairReadFromThePageCacheSurvivesALaterPowerLoss() throws IOException {
         SimulatedDisk disk = afterFailedFlush();
         disk.delete(Watermark.NAME);
         StoreDisks disks = new StoreDisks(replica.catalog, disk, new SimulatedDisk());
@@ -75,7 +75,7 @@ class FailedFlushTest {
     }
 
     @Test
-    void aStartIsRefusedOnceIfTheCacheDropsAMessageThatItHasFound() throws IOException {
+    void aStartFailsOnceIfThePageCacheDropsAMessageDuringRecovery() throws IOException {
         SimulatedDisk disk = afterFailedFlush();
         SimulatedStore opened = new SimulatedStore(Simulation.inOrder(0), replica.catalog.kill(), disk);
 
@@ -113,7 +113,7 @@ class FailedFlushTest {
     }
 
     @Test
-    void aCatalogChangeThatAStartHasFoundSurvivesAPowerLoss() throws IOException {
+    void aCatalogChangeRecoveredFromThePageCacheSurvivesALaterPowerLoss() throws IOException {
         SimulatedDisk disk = replica.catalog.kill();
         CatalogJournal journal = CatalogJournal.open(disk, CatalogRecovery.read(disk, DamageHandler.REFUSED), 1_000);
         journal.snapshot(SteppedReplica.CATALOG, Set.of());

@@ -143,7 +143,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aPowerLossKeepsAPrefixOfPutsAndRangesWithAllThatWasSafe() throws IOException {
+    void aPowerLossKeepsAPrefixOfPutsAndRangeDeletionsThatIncludesAllSafeOnes() throws IOException {
         for (long seed = 0; seed < 40; seed++) {
             History history = new History(seed);
             SteppedReplica replica = new SteppedReplica();
@@ -155,9 +155,8 @@ class ReplicaLogTest {
                     replica.call(log -> log.whenSafe(() -> history.safe = state));
                 }
                 if (history.random.nextInt(3) == 0) {
-                    replica
-                            .settle(); // Prepares the next file, because a deletion would overtake puts that wait for
-                                       // space.
+                    // Prepares the next file, because a deletion would overtake puts that wait for space.
+                    replica.settle();
                 }
             }
             assertThat(history.states.subList(history.safe, history.states.size()))
@@ -166,7 +165,10 @@ class ReplicaLogTest {
         }
     }
 
-    /** A new leader takes a gap below a stamp for an acknowledged message, so only a deletion may leave one. */
+    /**
+     * A new leader assumes that a missing message was acknowledged if a later stamp is stored, so only a deletion may
+     * leave such a gap.
+     */
     @Test
     void deletionsThatOvertakeWaitingMessagesLoseNoneAndBringNoneBack() throws IOException {
         for (long seed = 0; seed < 20; seed++) {
@@ -263,7 +265,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aSegmentStaysUntilTheRangesThatEmptiedItAreFlushed() throws IOException {
+    void aSegmentIsKeptUntilTheRangeDeletionsThatEmptiedItAreFlushed() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 3, 40_000); // Each message fills a segment.
         replica.store.holdFlushes(true);

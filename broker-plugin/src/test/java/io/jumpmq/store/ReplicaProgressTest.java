@@ -45,7 +45,7 @@ class ReplicaProgressTest {
     }
 
     @Test
-    void theLastProgressOutlivesItsSegmentAndRestarts() throws IOException {
+    void theLatestProgressSurvivesCompactionAndRestarts() throws IOException {
         saveProgress(1);
         saveProgress(2);
         for (int starts = 0; starts < 3; starts++) {

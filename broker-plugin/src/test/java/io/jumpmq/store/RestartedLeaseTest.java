@@ -36,7 +36,7 @@ class RestartedLeaseTest {
     }
 
     @Test
-    void aQueueThatNobodyTouchesAfterARestartExpires() throws Exception {
+    void aQueueThatIsUnusedAfterARestartExpires() throws Exception {
         SimulatedNode first = start(1_000_000);
         CompletableFuture<?> declared = first.broker()
                 .commands()

@@ -11,7 +11,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Records that nothing waits for share a later flush, and never miss it. */
+/**
+ * Records that no client waits for, such as deletions, cause no flush of their own, but are always included in a later
+ * one.
+ */
 class SharedFlushTest {
     private static final int STORED = 20;
 
@@ -42,7 +45,7 @@ class SharedFlushTest {
     }
 
     @Test
-    void aLoadWritesDeletionsAndAPauseFlushesThem() throws IOException {
+    void aReadWritesPendingDeletionsAndTheIdleStoreFlushesThem() throws IOException {
         deleteAndLoad(0);
         assertThat(replica.loads).hasSize(1);
         assertThat(messagesOn(replica.disk.kill())).isEqualTo(STORED - 1);
@@ -52,7 +55,7 @@ class SharedFlushTest {
     }
 
     @Test
-    void deletionsWithoutAPauseAreFlushedWithEveryTenthWrite() throws IOException {
+    void aBusyStoreFlushesDeletionsWithEveryTenthWrite() throws IOException {
         LongStream.range(0, 15).forEach(this::deleteAndLoad);
         assertThat(messagesOn(replica.disk.flushed())).isEqualTo(STORED - 10);
     }
@@ -67,7 +70,7 @@ class SharedFlushTest {
     }
 
     @Test
-    void messagesOfAReplicaWaitForTheRequestedFlush() throws IOException {
+    void aReplicasMessagesAreFlushedWhenAFlushIsRequested() throws IOException {
         replica.call(log -> log.put(message(STORED, 10)));
         replica.step();
         assertThat(messagesOn(replica.disk.flushed())).isEqualTo(STORED);

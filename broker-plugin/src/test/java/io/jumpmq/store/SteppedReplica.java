@@ -88,7 +88,9 @@ final class SteppedReplica implements LogListener, LoopThread {
         return worked;
     }
 
-    /** The writer does some of its work only after an idle step. */
+    /**
+     * Runs steps until several in a row do nothing, because the writer does some of its work only after an idle step.
+     */
     void settle() {
         int idle = 0;
         for (int steps = 0; idle < 4; steps++) {

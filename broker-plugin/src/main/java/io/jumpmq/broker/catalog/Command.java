@@ -657,7 +657,10 @@ public sealed interface Command {
         }
     }
 
-    /** A node begins or ends maintenance. While it is drained, it hands over its leads and gets no new ones. */
+    /**
+     * A node begins or ends maintenance mode. While it is drained, it transfers the leadership of its queues and is
+     * not chosen as a leader.
+     */
     record DrainNode(NodeId node, boolean isDrained) implements OfReplicas {
         @Override
         public <R> R accept(Visitor<R> visitor) {

@@ -146,7 +146,8 @@ public final class MemoryBudget {
 
     /** As {@link #add(long)}, for a queue whose unsettled deliveries and loads have changed too. */
     public void add(long bytes, long forDeliveries) {
-        otherBytes.addAndGet(Math.min(0, bytes)); // Subtract first, so that bytes moving between the counters never count twice.
+        // Subtract first, so that bytes moving between the counters never count twice.
+        otherBytes.addAndGet(Math.min(0, bytes));
         long delivered = deliveryBytes.addAndGet(forDeliveries);
         boolean wasShort = isShortForDeliveries;
         boolean isShort = delivered > reserveBytes / (wasShort ? 6 : 3);

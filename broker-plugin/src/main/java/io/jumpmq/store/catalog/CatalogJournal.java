@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the catalog as a snapshot file and a journal file of later changes. The pair is called a generation, and each
- * new snapshot begins a new one.
+ * new snapshot begins a new one. A <i>decision</i> is the list of changes that one request causes; it is stored
+ * atomically.
  *
  * <p>The files use the {@link Records} format, with the generation in place of the segment number. {@link ChangeCodec}
  * encodes the payloads.
@@ -129,7 +130,7 @@ public final class CatalogJournal {
      * @return false if the disk is full, in which case no change was written
      */
     public synchronized boolean append(List<Change> changes, boolean always) throws IOException {
-        // Record the flushed offset if more than the last such record has been flushed. No space is reserved for this
+        // Write a FLUSHED record if other data has been flushed since the last one. No space is reserved for this
         // record, so skip it when space is short.
         if (flushedEnd > toldFlushed + FLUSHED_SIZE && !isShort()) {
             writeFlushed();
@@ -275,7 +276,7 @@ public final class CatalogJournal {
         snapshot(catalog, deletedQueues, () -> {});
     }
 
-    /** Reports progress after each change. */
+    /** As {@link #snapshot(List, Set)}, and runs {@code progress} after each change is encoded. */
     void snapshot(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) throws IOException {
         List<byte[]> payloads = new ArrayList<>();
         for (Change change : catalog) {

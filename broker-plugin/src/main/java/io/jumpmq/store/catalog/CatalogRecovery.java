@@ -34,7 +34,9 @@ public final class CatalogRecovery {
     private final List<Recorded> changes = new ArrayList<>();
     private final Set<Long> queues = new HashSet<>();
 
-    /** The changes of a decision whose last record has not been read yet. */
+    /**
+     * The changes read so far of a decision (the atomic result of one request) whose last record has not been read yet.
+     */
     private final List<Recorded> undecided = new ArrayList<>();
 
     /**

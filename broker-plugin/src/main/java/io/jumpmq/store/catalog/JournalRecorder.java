@@ -87,8 +87,8 @@ public final class JournalRecorder implements CatalogRecorder {
     }
 
     /**
-     * Writes a decision, without its ring history entries if they do not fit. Returns the written changes, or an empty
-     * list if the disk is full.
+     * Writes the changes of one request, without its ring history entries if they do not fit. Returns the written
+     * changes, or an empty list if the disk is full.
      */
     private List<Change> write(CatalogLog.Decision decision) throws IOException {
         if (journal.append(decision.noted(), false)) {
@@ -161,7 +161,10 @@ public final class JournalRecorder implements CatalogRecorder {
         return snapshotFailed && nanoTime.getAsLong() - snapshotFailedNanos < SNAPSHOT_RETRY_NANOS;
     }
 
-    /** The queues that have messages but are not in this catalog. They were deleted, and their messages will follow. */
+    /**
+     * The ids of queues that have messages but are not in this catalog. These queues were deleted, and the deletion of
+     * their messages is pending.
+     */
     private Set<Long> beyond(List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(queues.get());
         beyond.removeAll(SiteIds.in(catalog));

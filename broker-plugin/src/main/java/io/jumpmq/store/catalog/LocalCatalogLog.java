@@ -71,7 +71,10 @@ public final class LocalCatalogLog implements CatalogLog {
         carryOut(batch.each(), answer);
     }
 
-    /** The proposal's own turn applied it, and there are no other nodes to wait for: the flushing thread can answer. */
+    /**
+     * Runs the action at once, on the flushing thread. The change was applied in the turn that proposed it, and there
+     * are no other nodes to wait for.
+     */
     @Override
     public void afterApplying(Loop loop, Runnable then) {
         then.run();

@@ -25,7 +25,7 @@ public final class FailStopDisk extends ForwardingDisk {
         }
     }
 
-    /** Held during the calls that flush the directory itself, which take turns. */
+    /** Serializes the calls that flush the directory itself. */
     private final Object names = new Object();
 
     // Guarded by this.
@@ -108,7 +108,10 @@ public final class FailStopDisk extends ForwardingDisk {
         notifyAll();
     }
 
-    /** One of them may have taken this flush's error. Flushes that begin from now on cannot have, and are not awaited. */
+    /**
+     * Waits for the running flushes of a file, because one of them may have received the error of the caller's flush.
+     * Flushes that begin later cannot have, and are not awaited.
+     */
     private synchronized void awaitRunning(String file) throws IOException {
         try {
             for (Flush other : List.copyOf(running)) {

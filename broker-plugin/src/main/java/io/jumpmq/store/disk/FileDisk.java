@@ -111,7 +111,10 @@ public final class FileDisk implements Disk {
         }
     }
 
-    /** A file that is still open, as it is during a backup, must keep its content, and is only deleted. */
+    /**
+     * Renames a file for reuse. A file that is still open, as it is during a backup, must keep its content, and is
+     * deleted instead.
+     */
     @Override
     public void recycle(String name, String next) throws IOException {
         Path file = directory.resolve(name);
@@ -174,7 +177,7 @@ public final class FileDisk implements Disk {
         }
         try {
             if (Files.isDirectory(file)) {
-                Files.move(file, free(name + DAMAGED_SUFFIX)); // A foreign directory blocks the name.
+                Files.move(file, free(name + DAMAGED_SUFFIX)); // Move aside a directory of this name.
             }
             if (!Directories.isPosix(file)) {
                 for (ChannelFile replaced : handles(file)) {
@@ -200,7 +203,10 @@ public final class FileDisk implements Disk {
         void run() throws IOException;
     }
 
-    /** A failed flush is no {@link FileSystemException}, so it is never repeated. */
+    /**
+     * Runs the operation, and retries it on Windows while another program holds the file. A failed flush is never
+     * retried, because it is not a {@link FileSystemException}.
+     */
     private void change(NameChange change) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
@@ -226,8 +232,8 @@ public final class FileDisk implements Disk {
 
     @Override
     public long usableBytes() throws IOException {
-        long usable = directory.toFile().getUsableSpace(); // FileStore fails in a chroot, which lists no mount point.
-        if (usable == 0 && directory.toFile().getTotalSpace() == 0) { // File reports a failure as 0.
+        long usable = directory.toFile().getUsableSpace(); // Not FileStore, which fails in a chroot.
+        if (usable == 0 && directory.toFile().getTotalSpace() == 0) { // java.io.File reports a failure as 0.
             throw new IOException("cannot read the free disk space of " + directory + ": check that it exists");
         }
         return usable;

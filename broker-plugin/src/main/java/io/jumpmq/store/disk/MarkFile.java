@@ -22,12 +22,12 @@ public class MarkFile {
         return US_ASCII.encode(reason + " Do not delete this file.\n");
     }
 
-    /** Thread-safe. */
+    /** Whether the flag is set. Any thread may call it. */
     public final boolean isSet() {
         return isSet;
     }
 
-    /** Empties the file first, because a deletion alone is not durable. */
+    /** Clears the flag durably. It empties the file first, because a deletion alone is not durable. */
     public final void clear() throws IOException {
         if (isSet) {
             disk.replace(name, ByteBuffer.allocate(0));

@@ -30,19 +30,24 @@ public final class Records {
     /** The first record of a segment, which says where the previous one ends: {@code long number, long end}. */
     public static final byte START = 1;
 
-    /** {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], [short bucket], exchange, key, header, body}. */
+    /**
+     * A message: {@code byte flags, long queue, long position, long expiresAt, int fate, [stamp], [short bucket],
+     * exchange, key, header, body}. The field {@code fate} is its {@link DeliveryState}.
+     */
     public static final byte MESSAGE = 2;
 
-    /** {@code long queue, int count, long position…}. */
+    /** Deletes messages: {@code long queue, int count, long position…}. */
     public static final byte DELETED = 3;
 
-    /** {@code long queue, long first, long last}. */
+    /** Deletes a range of messages: {@code long queue, long first, long last}. */
     public static final byte RANGE_DELETED = 4;
 
-    /** {@code long queue}. */
+    /** Deletes all messages of a queue: {@code long queue}. */
     public static final byte QUEUE_DELETED = 5;
 
-    /** {@code long queue, long position, int fate}, see {@link DeliveryState}. */
+    /**
+     * A message's new {@link DeliveryState} after a requeue or rejection: {@code long queue, long position, int fate}.
+     */
     public static final byte RETURNED = 6;
 
     /** How far the log was flushed when this record was written: {@code long segment, long offset}. */
@@ -64,7 +69,8 @@ public final class Records {
     public static final byte DAMAGED = 11;
 
     /**
-     * In the catalog's journal: changes of a decision that continues in the next record, {@code (int length, change)…}.
+     * In the catalog's journal: a part of a decision, which is the atomic list of changes of one request. The decision
+     * continues in the next record: {@code (int length, change)…}.
      */
     public static final byte DECIDING = 12;
 
@@ -106,13 +112,13 @@ public final class Records {
     /** A flag of a damaged message: its bucket follows. */
     private static final byte DAMAGED_BUCKETED = 2;
 
-    /** A flag of a damaged message: it was a state record. */
+    /** A flag of a damaged message: it held a queue's own state, and not a client's message. */
     private static final byte DAMAGED_STATE = 4;
 
-    /** A bit of a message's state that {@link DeliveryState} leaves free: a stamp follows. */
+    /** A flag in a message's state field, in a bit that {@link DeliveryState} does not use: a stamp follows. */
     private static final int STAMPED = 1 << 28;
 
-    /** Another bit that {@link DeliveryState} leaves free: a bucket follows. */
+    /** Another flag in a message's state field: a bucket follows. */
     private static final int BUCKETED = 1 << 27;
 
     private static final int OPTIONAL_FIELDS = STAMPED | BUCKETED;
@@ -246,7 +252,10 @@ public final class Records {
         return padded(ENVELOPE + 1 + numbers * Long.BYTES);
     }
 
-    /** Fills in the envelope of the payload between {@code start + ENVELOPE} and the buffer's position, and pads. */
+    /**
+     * Completes a record whose payload lies between {@code start + ENVELOPE} and the buffer's position: writes its
+     * length and checksum, and pads it.
+     */
     public void seal(ByteBuffer out, int start, long segment, long offset) {
         int end = out.position();
         out.putInt(start, end - start - ENVELOPE);
@@ -256,7 +265,10 @@ public final class Records {
         }
     }
 
-    /** Fills in the envelope of a payload that begins in the buffer and ends with a body. The caller adds the body and the padding. */
+    /**
+     * Writes the length and checksum of a record whose payload begins in the buffer and ends with a message body. The
+     * caller adds the body and the padding.
+     */
     public void sealWithBody(ByteBuffer out, int start, byte[] body, long segment, long offset) {
         int end = out.position();
         out.putInt(start, end - start - ENVELOPE + body.length);

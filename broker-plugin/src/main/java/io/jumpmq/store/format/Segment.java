@@ -16,7 +16,7 @@ public final class Segment {
     /** Version 1 had neither manifests nor flush watermarks. */
     private static final int OLDEST_VERSION = 1;
 
-    /** Version 3 added stamps, buckets and the annotated mark to messages, and assignment tables. */
+    /** Version 3 added assignment tables, and gave messages stamps, buckets and a flag for annotations. */
     public static final int VERSION = 3;
 
     public final long number;

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last assignment table of each elastic queue, in memory and as a record in the log.
+ * The latest assignment table (bucket to member) of each elastic queue, in memory and as a record in the log.
  *
  * <p>The order of messages never depends on a table, so nothing waits for one. On a full disk a table stays in memory
  * until there is space, and it does not keep a segment from being deleted.
@@ -41,7 +41,7 @@ public final class AssignmentTables {
         return bytes;
     }
 
-    /** The tables that the start could not read, by queue. */
+    /** The locations of the tables that were unreadable at startup, by queue. */
     public Map<Long, Location> lost() {
         return lost;
     }

@@ -33,7 +33,10 @@ final class Compaction {
     /** The scan of the oldest segment, while its live records are being copied. */
     private @Nullable SegmentScan carrying;
 
-    /** The segments up to this number were empty when the log ended at {@link #emptied}. They stay until that is flushed. */
+    /**
+     * The segments up to this number had no live records when the log ended at {@link #emptied}. They are kept until
+     * the log is flushed that far.
+     */
     private long emptyThrough;
 
     private @Nullable Commit emptied;
@@ -68,7 +71,7 @@ final class Compaction {
             }
             carry(oldest);
         } else if (segments.diskBytes() <= 2 * rewritten) {
-            return null; // Rewriting the tables and progress records would fill as many segments as it frees.
+            return null; // Rewriting tables and progress records would use as much space as it frees.
         }
         if (oldest.liveBytes() > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
@@ -78,7 +81,10 @@ final class Compaction {
         return oldest;
     }
 
-    /** Whether the records that emptied a segment are flushed: copies, replacements, tables, progress and ordered deletions. */
+    /**
+     * Whether the records that made a segment obsolete are flushed: copied and replaced messages, rewritten tables and
+     * progress, and range deletions. It first rewrites the tables and progress records that the segment still holds.
+     */
     private boolean isFlushedAsEmpty(Segment oldest) throws IOException {
         if (emptied == null || emptyThrough < oldest.number) {
             for (Segment segment : segments.all()) {

@@ -20,7 +20,7 @@ public final class DeliveryState {
     /** The values of the mark. Both priority marks set the sign bit, which makes earlier releases ignore the state. */
     static final int UNMARKED = 0;
 
-    /** Marks a state record. */
+    /** The mark of a state record, which holds a queue's own state instead of a client's message. */
     static final int STATE = 1;
 
     static final int NORMAL = 2;
@@ -44,13 +44,13 @@ public final class DeliveryState {
         return Inventory.state(count, reason);
     }
 
-    /** The state in a message's record. */
+    /** Returns the state to store in a message's record. */
     static int of(Stored message) {
         int state = of(message.deliveryCount(), message.death()) | (message.annotated() ? ANNOTATED : 0);
         return withMark(state, markOf(message.message().header().priority()));
     }
 
-    /** Keeps only the delivery count and the dead-letter reason. */
+    /** Returns a state without its mark and flags: only the delivery count and the dead-letter reason. */
     static int deliveries(int fate) {
         return fate & (ANNOTATED - 1);
     }

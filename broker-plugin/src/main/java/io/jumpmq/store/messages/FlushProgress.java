@@ -24,10 +24,8 @@ final class FlushProgress {
             return;
         }
         watermark.write(commit.segment().number, commit.end());
-        end =
-                commit
-                        .end(); // Set before the segment number, so that a concurrent reader never sees too high a
-                                // position.
+        // Set before the segment number, so that a concurrent reader never sees too high a position.
+        end = commit.end();
         segment = commit.segment().number;
     }
 

@@ -25,7 +25,10 @@ final class IndexBlock {
     private static final int MARK_BITS = 3;
     private static final int TRANSIENT = 4;
 
-    /** A flag: the message's priority was read from its header, and not inferred from its mark. */
+    /**
+     * A flag: the message's priority was read from its header, and not inferred from its {@linkplain DeliveryState#mark
+     * priority mark}.
+     */
     private static final int EXACT = Integer.MIN_VALUE;
 
     private static final int FLAGS = EXACT | (Records.ALIGNMENT - 1);
@@ -60,7 +63,9 @@ final class IndexBlock {
     /** One past the highest position that has a slot, relative to the base. */
     private int end;
 
-    /** The index's change count at which this block will be packed; 0 if no packing is planned. */
+    /**
+     * The block will be packed when the index has counted this many additions and removals; 0 if no packing is planned.
+     */
     long packAt;
 
     /** Receives a message of a block, and returns whether to continue. */
@@ -234,7 +239,7 @@ final class IndexBlock {
     }
 
     /**
-     * Counts runs of consecutive messages without a call per message. A failover waits for this code, usually before
+     * Adds each run of consecutive messages to a census with one call. A failover waits for this code, usually before
      * the JIT has compiled it.
      */
     void countRuns(Census census) {
@@ -286,7 +291,7 @@ final class IndexBlock {
         return (sizes[slot] & EXACT) != 0;
     }
 
-    /** Sets a message's priority, and the mark that follows from it. */
+    /** Sets a message's priority, and the {@linkplain DeliveryState#mark priority mark} that follows from it. */
     void prioritize(int slot, int priority, boolean isExact) {
         sizes[slot] = (sizes[slot] & ~(MARK_BITS | EXACT)) | DeliveryState.markOf(priority) | (isExact ? EXACT : 0);
         if (priorities == null && priority != 0) {

@@ -94,7 +94,10 @@ public final class MessageIndex {
         return census.result(tables.get(queue));
     }
 
-    /** An unwritten message takes precedence over a written one at the same position. */
+    /**
+     * Adds a queue's written and unwritten messages to a census. If both exist at a position, only the unwritten one
+     * counts.
+     */
     private void count(long queue, Map<Long, Stored> unwritten, Set<Long> unreadable, Census census) {
         TreeMap<Long, Stored> left = new TreeMap<>(unwritten);
         QueueIndex index = queues.get(queue);
@@ -126,7 +129,10 @@ public final class MessageIndex {
         return find(queue, from, filter, Integer.MAX_VALUE, READ_BYTES);
     }
 
-    /** Records the priorities of messages that were read. An unreadable message keeps the one that its mark implies. */
+    /**
+     * Records the priorities of messages that were read. An unreadable message keeps the priority that its {@linkplain
+     * DeliveryState#mark mark} implies.
+     */
     public void prioritize(long queue, List<Stored> messages) {
         QueueIndex index = queues.get(queue);
         if (index != null) {
@@ -140,7 +146,7 @@ public final class MessageIndex {
         return queues.keySet().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** The ids of all queues that have messages, a table or progress here. */
+    /** The ids of all queues that have messages, an assignment table or replica progress in this store. */
     public Set<Long> queues() {
         return Set.copyOf(queues.keySet());
     }

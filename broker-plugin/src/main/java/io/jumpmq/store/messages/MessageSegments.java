@@ -173,13 +173,13 @@ public final class MessageSegments {
 
     /** Replaces a queue's assignment table. The next {@link #write} that has space for the table writes it. */
     public void saveTable(long queue, byte[] table) {
-        index.of(queue); // So that the table is deleted with its queue.
+        index.of(queue); // Registers the queue, so that deleting it deletes the table.
         index.tables().save(queue, table);
     }
 
     /** Replaces a replica's progress. It is written after the pending deletions and state changes. */
     public void saveProgress(long queue, Progress reached) {
-        index.of(queue); // So that the record is deleted with its queue.
+        index.of(queue); // Registers the queue, so that deleting it deletes the progress.
         index.progress().save(queue, reached);
     }
 
@@ -191,8 +191,8 @@ public final class MessageSegments {
     }
 
     /**
-     * Deletes a queue's messages in a range of positions. After a crash, range deletions and later messages keep their
-     * order.
+     * Deletes a queue's messages in a range of positions. The deletion reaches the disk in order with other range
+     * deletions and later messages.
      */
     public void deleteRange(long queue, long first, long last) {
         if (index.removeRange(queue, first, last)) {
@@ -271,7 +271,7 @@ public final class MessageSegments {
         Segment active = writer.active();
         long flushed = progress.endIn(active);
         long told = toldSegment == active.number ? toldFlushed : 0;
-        // Record the flushed offset if more than the last such record has been flushed, and if the record fits into the
+        // Write a FLUSHED record if other data has been flushed since the last one, and if the record fits into the
         // segment that it describes.
         if (!writer.isStopped() && flushed > told + FLUSHED_SIZE && writer.fits(FLUSHED_SIZE)) {
             toldSegment = active.number;

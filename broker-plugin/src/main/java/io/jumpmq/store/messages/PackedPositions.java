@@ -23,7 +23,7 @@ final class PackedPositions {
         }
     }
 
-    /** Nothing may be added after this. */
+    /** Returns the collected positions. Nothing may be added afterwards. */
     BucketedPositions finish() {
         if (open.size() > 0) {
             chunks.add(open.take());

@@ -118,7 +118,7 @@ public final class QueueIndex {
         return true;
     }
 
-    /** Sizes the new block by the previous one, which is probably complete and similarly dense. */
+    /** Adds a block. It gets the capacity of the previous block, which is probably complete and similarly dense. */
     private IndexBlock addBlock(long base) {
         IndexBlock before = blocks.get(base - IndexBlock.POSITIONS);
         IndexBlock block = new IndexBlock(base, before == null ? 0 : before.slots());
@@ -221,8 +221,8 @@ public final class QueueIndex {
     }
 
     /**
-     * Sets the state of a recovered message from its record. A high mark implies the lowest priority that counts as
-     * high.
+     * Sets the state of a recovered message from its record. A message that is marked as high priority gets the lowest
+     * priority that a quorum queue treats as high.
      */
     void found(long position, int fate, int bucket) {
         IndexBlock block = holding(position);

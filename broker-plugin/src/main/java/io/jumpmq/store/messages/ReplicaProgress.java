@@ -17,14 +17,14 @@ public final class ReplicaProgress {
     private static final class Entry {
         Progress progress = Progress.NONE;
 
-        /** The number of the segment that has its last record. */
+        /** The number of the segment that holds this replica's latest progress record. */
         long segment;
     }
 
     private final Map<Long, Entry> entries = new HashMap<>();
     private final Set<Long> unwritten = new LinkedHashSet<>();
 
-    /** A copy, by queue. */
+    /** Returns a copy of each replica's progress, by queue id. */
     public Map<Long, Progress> all() {
         Map<Long, Progress> all = new HashMap<>();
         entries.forEach((queue, entry) -> all.put(queue, entry.progress));

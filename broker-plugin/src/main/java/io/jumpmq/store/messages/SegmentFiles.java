@@ -102,7 +102,10 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         }
     }
 
-    /** If no such file is ready, this starts preparing one, unless a preparation is already running. */
+    /**
+     * Whether a file of this size is prepared. If not, this starts preparing one, unless a preparation is already
+     * running.
+     */
     @Override
     public boolean isReady(long size) {
         Ready next = ready;
@@ -161,7 +164,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             deleteDiscarded();
             usable = disk.usableBytes();
         }
-        if (usable < size) { // Checks first, because a failed attempt would fill up space that others need.
+        if (usable < size) { // Check first: a failed attempt would use up space that others need.
             throw new NotWrittenException("messages/" + name, size, usable);
         }
         if (discarded != null) {

@@ -127,7 +127,8 @@ public final class SegmentRecovery {
         for (long number : LongStream.rangeClosed(first, last).toArray()) {
             String name = Segment.name(number);
             if (!names.contains(name)) {
-                if (number < last || number <= flushed.number()) { // Otherwise it held no flushed data.
+                // A missing last segment may never have been flushed.
+                if (number < last || number <= flushed.number()) {
                     long end = Math.max(toldEnd(number), flushed.endIn(number));
                     damage.found(name, 0, "the file is missing; it held data from offset 0 to " + end);
                 }
@@ -228,8 +229,8 @@ public final class SegmentRecovery {
         } catch (BufferUnderflowException e) {
             damage.found(name, 0, "invalid segment summary; it is safe to delete this file");
         }
-        segment.summary
-                .take(); // Filling has rebuilt the summary in memory, which would double the memory of a backlog.
+        // Drop the summary that Filling has rebuilt in memory; keeping it would double the memory of a backlog.
+        segment.summary.take();
         return true;
     }
 
@@ -335,7 +336,7 @@ public final class SegmentRecovery {
         }
     }
 
-    /** Applies records, or the steps of a summary, to the index. */
+    /** Applies a segment's records, or the entries of its summary, to the index. */
     private final class Filling implements SegmentSummary.Reader {
         private final Segment segment;
 
@@ -417,14 +418,14 @@ public final class SegmentRecovery {
         @Override
         public void table(long queue, long offset, int size) {
             SegmentSummary.table(segment.summary, queue, offset, size);
-            log.index().of(queue); // So that the table is deleted with its queue.
+            log.index().of(queue); // Registers the queue, so that deleting it deletes the table.
             log.index().tables().found(queue, new AssignmentTables.Location(segment, offset, size));
         }
 
         @Override
         public void progress(long queue, Progress progress) {
             SegmentSummary.progress(segment.summary, queue, progress);
-            log.index().of(queue); // So that the record is deleted with its queue.
+            log.index().of(queue); // Registers the queue, so that deleting it deletes the progress.
             log.index().progress().found(queue, progress, segment.number);
         }
 

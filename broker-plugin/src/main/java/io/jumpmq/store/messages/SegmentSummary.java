@@ -59,7 +59,8 @@ public final class SegmentSummary {
     }
 
     /**
-     * Stores the bucket plus one above a 32-bit field, so that the varint is no longer for a message without a bucket.
+     * Packs the bucket plus one into the bits above a 32-bit field, so that a message without a bucket needs no extra
+     * bytes.
      */
     private static long withBucket(int field, int bucket) {
         return Integer.toUnsignedLong(field) | (bucket + 1L) << Integer.SIZE;

@@ -21,7 +21,9 @@ public final class SlotReader {
     /** The largest gap between two messages that is read too, to avoid a second read. */
     private static final int GAP = 32 << 10;
 
-    /** One read fits the processor's cache, from which its records are then checked and copied. */
+    /**
+     * The size up to which reads are combined. It fits the CPU cache, where the records are then checked and copied.
+     */
     private static final int WINDOW = 256 << 10;
 
     /** A buffer that has grown beyond this for a large message is not kept. */

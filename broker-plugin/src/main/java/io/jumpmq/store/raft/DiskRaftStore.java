@@ -225,7 +225,10 @@ public final class DiskRaftStore implements RaftStore {
         }
     }
 
-    /** Grows both the log and the spare file, because a snapshot is hardly larger than the entries that it replaces. */
+    /**
+     * Grows the log and the spare file to this size, and returns false if the disk is full. The spare needs no more,
+     * because a snapshot is hardly larger than the entries that it replaces.
+     */
     private boolean makeRoom(long size) throws IOException {
         makeSpare();
         return spare != null && spare.grow(size) && log.grow(size);
@@ -302,7 +305,10 @@ public final class DiskRaftStore implements RaftStore {
                 part.getSnapshotChunkCount());
     }
 
-    /** When the engine installs a snapshot, it also truncates entries that the snapshot has replaced here. */
+    /**
+     * Truncates the log. Entries up to the snapshot's index are skipped: the engine names them when it installs a
+     * snapshot, but they are gone already.
+     */
     @Override
     public void truncateLogEntriesFrom(long index) throws IOException {
         long first = Math.max(index, snapshotIndex + 1);
@@ -359,7 +365,7 @@ public final class DiskRaftStore implements RaftStore {
 
     private void append(List<byte[]> payloads) throws IOException {
         List<byte[]> records = new ArrayList<>(payloads);
-        if (flushedEnd > toldFlushed + MARK_SIZE) { // More than the last FLUSHED record has been flushed.
+        if (flushedEnd > toldFlushed + MARK_SIZE) { // Data was flushed after the last FLUSHED record.
             toldFlushed = flushedEnd;
             records.add(0, Records.payload(Records.FLUSHED, log.number, flushedEnd));
         }

@@ -82,7 +82,10 @@ final class StoreMigration {
         }
     }
 
-    /** May be interrupted and run again. It records no start, so redelivery marks stay exact after a clean shutdown. */
+    /**
+     * Converts the directory. It may be interrupted and run again. It does not count as a start, so the redelivered
+     * flags stay exact after a clean shutdown.
+     */
     void run() throws IOException {
         found.messages().adopt();
         StoreRepair.rewriteCatalog(disks.catalog(), found);

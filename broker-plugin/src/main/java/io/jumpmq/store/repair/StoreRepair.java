@@ -65,9 +65,8 @@ final class StoreRepair {
                 .toList();
         boolean isMember = found.catalog().isShared() || !found.consensus().isNew();
         if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
-            LostDataMark.set(disks
-                    .catalog()); // The mark is set first, because it is the only evidence of the loss once the segments
-                                 // are valid.
+            // Set the mark first, because it is the only evidence of the loss once the segments are repaired.
+            LostDataMark.set(disks.catalog());
             rewriteCatalog(disks.catalog(), found);
             messages(segments);
             return List.of(new Finding(
@@ -119,7 +118,7 @@ final class StoreRepair {
         NavigableMap<Long, Segment> segments = new TreeMap<>();
         found.messages().log().segments().all().forEach(segment -> segments.put(segment.number, segment));
         if (!segments.isEmpty() && !damaged.contains(Segment.name(segments.lastKey()))) {
-            found.messages().flushTail(); // The new watermark will cover it.
+            found.messages().flushTail(); // The new watermark will declare this data flushed.
         }
         Set<Long> missing = new HashSet<>();
         damaged.stream()
@@ -254,14 +253,16 @@ final class StoreRepair {
                 : recorded;
     }
 
-    /** Turns the node's replica into the queue itself. */
+    /** Converts a replica set into the placement of an unreplicated queue that uses this node's replica. */
     private static Change atHome(Change.ReplicasChanged changed, @Nullable NodeId before) {
         Replica own = before == null ? null : changed.replicas().replicaOn(before);
         QueueSite site = own == null ? changed.replicas().site() : new QueueSite(Incarnation.UNKNOWN, own.storeId());
         return atHome(new Change.QueuePlaced(changed.vhost(), changed.name(), site, null), before);
     }
 
-    /** For a queue that was being moved, the node keeps its own copy. */
+    /**
+     * Reassigns a placement to the node's new identity. For a queue that was being moved, the node keeps its own copy.
+     */
     private static Change atHome(Change.QueuePlaced placed, @Nullable NodeId before) {
         QueueMove move = placed.move();
         QueueSite site = move != null && move.from().node().node().equals(before) ? move.from() : placed.home();

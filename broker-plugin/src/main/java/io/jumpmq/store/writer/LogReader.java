@@ -103,7 +103,7 @@ record LogReader(
         return first(slots, waiting, maxMessages, maxBytes);
     }
 
-    /** The written or the deferred entries, whichever come first. */
+    /** Chooses the messages for one read: the written or the deferred ones, whichever have the lower positions. */
     private static Found first(List<Slot> slots, NavigableMap<Long, Stored> waiting, int maxMessages, int maxBytes) {
         if (waiting.isEmpty()) {
             return new Found(slots, List.of());

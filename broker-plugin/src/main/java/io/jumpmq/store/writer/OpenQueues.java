@@ -24,17 +24,17 @@ final class OpenQueues {
         logs.put(log.queue, log);
     }
 
-    /** Thread-safe. */
+    /** Returns a queue's log; null if it has none. Thread-safe. */
     @Nullable QueueLog log(long queue) {
         return logs.get(queue);
     }
 
-    /** Only the writing thread may call this. */
+    /** The logs that another replica can repair. Only the writing thread may call this. */
     List<QueueLog> replicas() {
         return logs.values().stream().filter(log -> log.isReplica).toList();
     }
 
-    /** Thread-safe. */
+    /** The ids of all open queues, and of those whose deletion is not flushed yet. Thread-safe. */
     Set<Long> ids() {
         Set<Long> ids = new HashSet<>(logs.keySet());
         ids.addAll(deleted);

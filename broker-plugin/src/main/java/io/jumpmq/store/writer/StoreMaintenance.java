@@ -67,7 +67,7 @@ final class StoreMaintenance {
         MessageSegments segments = context.segments();
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
-        scan.run(now); // Runs before compaction, whose copies would not be written yet.
+        scan.run(now); // Scan before compaction, whose copies would still be unwritten.
         Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;

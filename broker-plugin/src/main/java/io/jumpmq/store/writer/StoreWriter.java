@@ -44,7 +44,7 @@ final class StoreWriter {
     /** Once this many bytes are pending, they are written and flushed even if nothing waits for them. */
     private static final long LAZY_BYTES = 256 << 10;
 
-    /** While deletions keep arriving, this many writes share a flush. */
+    /** While deletions keep arriving, they are flushed once per this many writes. */
     private static final int WRITES_PER_LAZY_FLUSH = 10;
 
     private final WriterContext context;
@@ -118,7 +118,11 @@ final class StoreWriter {
 
     // Called from any thread.
 
-    /** @param unflushedBytes the total over all loops, including this batch */
+    /**
+     * Submits a loop's batch of operations.
+     *
+     * @param unflushedBytes the total over all loops, including this batch
+     */
     void take(WriteBatch work, long unflushedBytes) {
         post(work, work.isAwaited || (work.bytes > 0 && unflushedBytes >= LAZY_BYTES));
     }
@@ -227,7 +231,9 @@ final class StoreWriter {
         return Next.GO_ON;
     }
 
-    /** Only flushed deletions free disk space. */
+    /**
+     * Whether disk space is short. Deletions must then be flushed at once, because only flushed deletions free space.
+     */
     private boolean needsRoom() {
         return !deferred.isEmpty() || maintenance.isLowOnDisk();
     }

@@ -105,14 +105,17 @@ final class WriteRound {
         loads.add(() -> thread.execute(task));
     }
 
-    /** Ignores the table of a deleted queue, which nothing would delete again. */
+    /** Saves an elastic queue's assignment table, unless the queue is deleted: nothing would ever delete that table. */
     void saveTable(QueueLog log, byte[] table) {
         if (queues.log(log.queue) == log) {
             segments.saveTable(log.queue, table);
         }
     }
 
-    /** Progress must not reach the disk before the messages that it covers. */
+    /**
+     * Saves a replica's progress, behind any deferred messages. Progress must not reach the disk before the messages
+     * that it covers.
+     */
     private void saveProgress(QueueLog log, Progress progress) {
         if (!deferred.isEmpty()) {
             deferred.add(log, progress);
@@ -190,7 +193,10 @@ final class WriteRound {
         }
     }
 
-    /** Deletions overtake deferred messages, because they free space on a full disk. */
+    /**
+     * Applies a deletion, a state change or replica progress. Deletions overtake deferred messages, because they free
+     * space on a full disk.
+     */
     private void change(byte kind, QueueLog log, long one, long two) {
         switch (kind) {
             case WriteBatch.DELETE -> {

@@ -47,7 +47,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The catalog's files. Every change, especially to a ring, is recovered exactly, whenever the disk stops. */
+/**
+ * The catalog's files. Every change, especially to a ring, is recovered exactly, whenever the disk stops. A decision is
+ * the atomic list of changes that one request causes.
+ */
 class CatalogJournalTest {
     private static final String V = "/";
     private static final long STEP = 64;
@@ -414,7 +417,7 @@ class CatalogJournalTest {
 
     /** A repair must not retract the preceding decision instead. */
     @Test
-    void theRetractionOfALostDecisionAffectsNoOther() throws IOException {
+    void retractingADecisionWhoseRecordIsDamagedDoesNotRetractTheOneBefore() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);

@@ -71,8 +71,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random commands, also at and beyond every limit. A decision can always be applied, both directly and after encoding.
- * A refused command changes nothing, and the bindings always match the rings.
+ * Runs random commands, also at and beyond every limit. A command's decision, which is its list of changes, can always
+ * be applied, both directly and after encoding. A refused command changes nothing, and the bindings always match the
+ * rings.
  */
 class DecisionsTest {
     private static final List<String> LONG_NAMES =

@@ -30,14 +30,14 @@ class DiskStallsTest {
     }
 
     @Test
-    void aFlushIsOverdueAfterTenSecondsAndALargeNewFileIsNot() throws IOException {
+    void aFlushCountsAsStalledAfterTenSecondsButCreatingALargeFileDoesNot() throws IOException {
         slowDisk(10_000).create("segment", 8 << 20, ByteBuffer.allocate(1)).flush();
         assertThat(findings).containsExactly("", "this node's disk has not responded for 10 s");
         assertThat(stalls.check(250)).as("once it has returned").isEmpty();
     }
 
     @Test
-    void slowOperationsDoNotAddUp() throws IOException {
+    void consecutiveSlowOperationsDoNotCountAsOneStall() throws IOException {
         Disk.File file = slowDisk(9_000).create("segment", 1, ByteBuffer.allocate(1));
         file.flush();
         file.flush();

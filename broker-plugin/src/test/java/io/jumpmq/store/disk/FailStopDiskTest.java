@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FailStopDiskTest {
     private final SimulatedDisk linux = new SimulatedDisk();
 
-    /** A failed flush returns only with a permit, as if its thread were descheduled. */
+    /** Blocks a failed flush until the test releases a permit, as if its thread were descheduled. */
     private final Semaphore scheduled = new Semaphore(0);
 
     private final Disk disk = new FailStopDisk(new ForwardingDisk(linux) {
@@ -98,7 +98,7 @@ class FailStopDiskTest {
     }
 
     @Test
-    void aFileThatFoundNoSpaceMayBeCreatedLater() throws IOException {
+    void creatingAFileCanBeRetriedAfterTheDiskWasFull() throws IOException {
         linux.room(0);
         assertThatThrownBy(() -> create("log")).isInstanceOf(NotWrittenException.class);
         linux.room(8);

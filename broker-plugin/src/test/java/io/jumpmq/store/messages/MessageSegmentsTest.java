@@ -391,7 +391,7 @@ public class MessageSegmentsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13})
-    void aFlippedBitIsFoundOrHarmless(long seed) throws IOException {
+    void aFlippedBitIsDetectedOrHarmless(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         Ledger ledger = new Ledger();
         SimulatedDisk disk = new SimulatedDisk();
@@ -507,7 +507,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void aSummaryThatWasReadTakesNoMemory() throws IOException {
+    void aSegmentSummaryIsNotKeptInMemoryAfterRecovery() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Segment sealed =
                 Objects.requireNonNull(withOneLeftBehind(disk).segments().nextSealed());
@@ -613,7 +613,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void aMissingFileIsDamage() throws IOException {
+    void aMissingSegmentIsReportedAsDamage() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (int position = 0; position < 400; position++) {

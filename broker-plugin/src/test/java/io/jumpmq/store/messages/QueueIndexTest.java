@@ -26,7 +26,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void agreesWithAMapWhileBlocksFillThinOutAndArePacked() {
+    void theIndexAgreesWithAMapUnderRandomInsertionsAndRemovals() {
         for (long seed = 0; seed < 4; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             QueueIndex subject = new QueueIndex();
@@ -81,7 +81,9 @@ class QueueIndexTest {
         return found;
     }
 
-    /** Any unreadable position makes the index count each message by itself. */
+    /**
+     * Passing an unreadable position makes the index count each message separately, which gives the expected result.
+     */
     @Test
     void countingRunsAgreesWithCountingEachMessage() {
         SplittableRandom random = new SplittableRandom(1);
@@ -112,7 +114,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void theBacklogOfOneMemberInTwelveKeepsFewUnusedSlots() {
+    void fewSlotsStayUnusedWhenElevenOfTwelveMessagesAreRemoved() {
         SplittableRandom random = new SplittableRandom(1);
         for (long position = 0; position < 10 * MESSAGES; position++) {
             put(position);

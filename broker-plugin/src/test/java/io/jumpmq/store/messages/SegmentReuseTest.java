@@ -32,7 +32,7 @@ class SegmentReuseTest {
     private long now = 1;
     private byte[] content;
 
-    /** The first segment is oversized and full. */
+    /** Fills an oversized first segment, and returns its file for reuse. */
     @BeforeEach
     void discardTheFirstSegment() throws IOException {
         disk = new FileDisk(directory);
@@ -97,7 +97,7 @@ class SegmentReuseTest {
     }
 
     @Test
-    void onlyTheNewestFileIsKeptAndNoneAfterAStop() throws IOException {
+    void onlyTheNewestDiscardedFileIsKeptAndAStopDeletesIt() throws IOException {
         disk.create(Segment.name(2), SIZE, Segment.head(2)).close();
         files.giveBack(Segment.name(2));
         assertThat(disk.list()).containsExactly(Segment.name(2));

@@ -80,7 +80,7 @@ public class StoredPriorityTest {
     }
 
     @Test
-    void theFirstAppendFixesThePriority() throws IOException {
+    void aReplacedMessageKeepsItsOriginalPriority() throws IOException {
         MessageSegments log = open();
         log.append(QUEUE, new Stored(0, message(0), Long.MAX_VALUE, 0, null));
         log.append(QUEUE, new Stored(1, message(3), Long.MAX_VALUE, 0, null));

@@ -182,7 +182,7 @@ class DiskRaftStoreTest {
      * peers.
      */
     @Test
-    void damageIsRefusedOrChangesNothing() throws IOException {
+    void aDamagedFileFailsTheStartOrLosesNothing() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         append(store, 1, 4, 30);
@@ -272,7 +272,7 @@ class DiskRaftStoreTest {
     }
 
     @Test
-    void filesStaySmallHoweverLongTheLogHasBeen() throws IOException {
+    void snapshotsKeepTheFilesSmall() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         for (int round = 0; round < 50; round++) {

@@ -225,7 +225,7 @@ class StoreDamageTest {
 
     @Test
     @Tag("slow")
-    void anyDamageIsRefusedHarmlessOrQuarantined() throws IOException {
+    void anyDamageFailsTheStartOrIsHarmlessOrQuarantined() throws IOException {
         List<Life> lives = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             lives.add(new Life(SEED + i));

@@ -56,8 +56,8 @@ public final class OlderRouters {
             return unsupportedIn(Decisions.decide(catalog, command))
                     .filter(feature -> unsupportedIn(catalog.snapshot()).isEmpty());
         } catch (AmqpException e) {
-            return Optional
-                    .empty(); // If the command still fails when the cluster decides it, the error is reported then.
+            // If the command still fails when the cluster decides it, the error is reported then.
+            return Optional.empty();
         }
     }
 
