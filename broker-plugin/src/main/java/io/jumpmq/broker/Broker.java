@@ -87,7 +87,10 @@ public final class Broker {
         this.replies = new ReplyAddresses(incarnation.node(), this.loops, new OtherNodes(), counters.drops());
     }
 
-    /** An idle broker that knows the users of this one, so that they can log in while this one is stopped. Any thread. */
+    /**
+     * Creates an idle broker with this broker's users, so that they can log in while this broker is stopped. Any thread
+     * may call it.
+     */
     public Broker dormant() {
         Broker dormant = new Broker(
                 incarnation,
@@ -109,7 +112,7 @@ public final class Broker {
         return incarnation;
     }
 
-    /** The origin of commands that come from no connection. */
+    /** The pseudo connection for commands that no client connection has sent. */
     public ConnectionId operator() {
         return incarnation.operator();
     }

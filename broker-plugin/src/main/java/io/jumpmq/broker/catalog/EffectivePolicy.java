@@ -31,7 +31,10 @@ public record EffectivePolicy(
         return of(policies, quorum ? Policy.Target.QUORUM_QUEUES : Policy.Target.CLASSIC_QUEUES, queue.name());
     }
 
-    /** No policy applies to the default exchange, even if a pattern matches its empty name. */
+    /**
+     * Finds the policies of an exchange. None applies to the default exchange, even if a pattern matches its empty
+     * name.
+     */
     public static EffectivePolicy of(Iterable<Policy> policies, Change.ExchangeDeclared exchange) {
         return exchange.name().equals(VirtualHost.DEFAULT_EXCHANGE)
                 ? NONE
@@ -64,7 +67,10 @@ public record EffectivePolicy(
         return best == null || ORDER.compare(other, best) < 0 ? other : best;
     }
 
-    /** For limits, the tighter value wins. For other settings, the operator's value wins. */
+    /**
+     * Merges the definitions of a user policy and an operator policy. For limits, the tighter value wins. For other
+     * settings, the operator's value wins.
+     */
     private static Map<String, Object> merged(@Nullable Policy user, @Nullable Policy operator) {
         Map<String, Object> merged = new TreeMap<>();
         if (user != null) {
@@ -83,8 +89,8 @@ public record EffectivePolicy(
     }
 
     /**
-     * A negative limit means unlimited, as does a bucket prefetch or timeout of 0. Numbers of replicas and minimum
-     * delays are lower bounds.
+     * Returns the stricter of two values of a key. A negative limit means unlimited, as does a bucket prefetch or
+     * timeout of 0. For replica counts and minimum delays, the higher value is stricter.
      */
     static long tighter(String key, long a, long b) {
         long lowest = key.equals(ElasticArguments.BUCKET_PREFETCH) || RingSettings.KEYS.contains(key) ? 1 : 0;

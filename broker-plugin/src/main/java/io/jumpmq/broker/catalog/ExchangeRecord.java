@@ -82,7 +82,7 @@ public final class ExchangeRecord implements Destination {
         return false;
     }
 
-    /** The name in UTF-8, not a copy. */
+    /** The name in UTF-8. The array is shared, and must not be modified. */
     public byte[] nameBytes() {
         return nameBytes;
     }
@@ -151,7 +151,7 @@ public final class ExchangeRecord implements Destination {
         return router instanceof ConsistentHashRouter;
     }
 
-    /** Null unless it has a ring whose changes keep each key in order. */
+    /** The ordering settings of an ordered ring; null for any other exchange. */
     public @Nullable RingOrdering ordering() {
         return ordering;
     }

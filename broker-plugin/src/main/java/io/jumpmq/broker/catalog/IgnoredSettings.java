@@ -76,7 +76,10 @@ public final class IgnoredSettings {
         return ignored;
     }
 
-    /** A policy for all objects is expected to have keys for queues, so these are not reported for each exchange. */
+    /**
+     * Returns an exchange's ignored arguments and policy keys. Queue keys in a policy for all objects are expected, and
+     * are not reported.
+     */
     public static List<IgnoredSetting> of(ExchangeRecord exchange) {
         List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
         ignored.addAll(ofArguments(
@@ -111,7 +114,10 @@ public final class IgnoredSettings {
         return ofArguments(arguments, name -> unsupported(name, QUEUE_ARGUMENTS));
     }
 
-    /** For an exchange's declaration; see {@link ExchangeRecord#routingType}. */
+    /**
+     * Returns the ignored arguments of an exchange's declaration. For {@code routingType}, see {@link
+     * ExchangeRecord#routingType}.
+     */
     public static List<IgnoredSetting> ofExchange(String type, String routingType, FieldTable arguments) {
         Set<String> known = new HashSet<>(Set.of(ALTERNATE));
         if (type.equals(DelayedExchange.NAME)) {
@@ -180,7 +186,10 @@ public final class IgnoredSettings {
         return QUORUM_ONLY.contains(key) ? "it applies only to quorum queues" : null;
     }
 
-    /** Only text can be overridden, because two numeric limits both apply. */
+    /**
+     * Returns a reason if an argument overrides this policy value, or else null. Only a string can be overridden,
+     * because two numeric limits both apply.
+     */
     private static @Nullable String overridden(Object value, FieldTable arguments, String name) {
         String argument = arguments.text(name);
         return value instanceof String && argument != null && !argument.equals(value)

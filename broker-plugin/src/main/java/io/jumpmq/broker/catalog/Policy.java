@@ -73,7 +73,7 @@ public record Policy(
         }
     }
 
-    /** The one bound that may be negative, which means no limit. */
+    /** The only limit that may be negative, which means unlimited. */
     public static final String DELIVERY_LIMIT = "delivery-limit";
 
     private static final Map<String, Long> MIN_VALUES = Map.of(

@@ -21,7 +21,10 @@ public final class RetirementRules {
 
     private RetirementRules() {}
 
-    /** A queue that already retires from this ring continues. One that is not on the ring needs no detour. */
+    /**
+     * Begins the retirement of queues. A queue that is already retiring from this ring is left alone, and one that is
+     * not on the ring gets no detour.
+     */
     public static List<Change> begin(VirtualHost vhost, Command.RetireQueues command) {
         RingState<RingMember> ring = Rings.require(vhost, command.exchange()).state();
         ExchangeRecord exchange = vhost.requireExchange(command.exchange());
@@ -62,7 +65,7 @@ public final class RetirementRules {
                             ring.bucketCount(),
                             buckets)));
         }
-        if (!weights.isEmpty()) { // Last, so that a publisher that sees the new ring also sees the detours.
+        if (!weights.isEmpty()) { // Change the ring last, so that a publisher never sees it without the detours.
             changes.add(new Change.WeightsSet(vhost.name(), exchange.name(), weights));
         }
         return changes;
@@ -102,7 +105,10 @@ public final class RetirementRules {
         }
     }
 
-    /** Does nothing if the retirement has changed since its leader saw it. */
+    /**
+     * Moves a retirement to its next phase. Does nothing if the retirement has changed since the queue's leader read
+     * it.
+     */
     public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command) {
         Retirement seen = command.retirement();
         QueueRecord queue = vhost.queue(seen.queue());
@@ -126,7 +132,10 @@ public final class RetirementRules {
         return interrupt(vhost, running).toList();
     }
 
-    /** A command's changes, after the ends of the retirements whose queues it binds or deletes, or whose rings it deletes. */
+    /**
+     * Returns a command's changes, preceded by the end of each retirement whose queue they bind or delete, or whose
+     * ring they delete.
+     */
     public static List<Change> complete(Catalog catalog, List<Change> changes) {
         Set<Change> endings = new LinkedHashSet<>();
         for (Change change : changes) {
@@ -154,7 +163,10 @@ public final class RetirementRules {
         }
     }
 
-    /** New weights or a restored ring may bind a queue that retires from any ring of the virtual host. */
+    /**
+     * Ends the retirements of the queues that are on a ring after this change. New weights or a restored ring may bind
+     * a queue that is retiring from any ring of the virtual host.
+     */
     private static void ofReturned(VirtualHost vhost, Change.OfRing change, Set<Change> endings) {
         if (!vhost.retirements().isEmpty()
                 && vhost.requireExchange(change.exchange()).hasRing()) {
@@ -169,7 +181,10 @@ public final class RetirementRules {
         }
     }
 
-    /** If a detour ends early, newer messages overtake those that are left in the queue. */
+    /**
+     * Ends a retirement early. If it has a detour, this records a loss of order, because newer messages then overtake
+     * those left in the queue.
+     */
     private static Stream<Change> interrupt(VirtualHost vhost, Retirement running) {
         LostOrder lost =
                 new LostOrder(running.ringEpoch(), running.queueId(), running.queue(), LostOrder.Cause.INTERRUPTED, 0);
@@ -182,7 +197,7 @@ public final class RetirementRules {
         return new Change.RetirementEnded(vhost.name(), running.exchange(), running.queue());
     }
 
-    /** Before a command enters the cluster's log: an older member could not read it. */
+    /** Refuses a retirement command before it enters the cluster's log, if an older member could not read it. */
     public static void requireProposable(Command command, ClusterRecord cluster) {
         boolean isNew = command instanceof Command.OfRetirement
                 || (command instanceof Command.SetPolicy set && isNamedIn(set.policy()));
@@ -193,7 +208,10 @@ public final class RetirementRules {
         }
     }
 
-    /** Whether a node of this catalog version could not follow the catalog. */
+    /**
+     * Whether a node of this catalog version must not join, because retirements are running and it does not support
+     * them.
+     */
     public static boolean excludes(int catalogVersion, Catalog catalog) {
         return catalogVersion < VERSION
                 && catalog.vhosts().stream()

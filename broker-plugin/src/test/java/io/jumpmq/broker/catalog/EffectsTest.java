@@ -204,7 +204,7 @@ class EffectsTest {
     /** The policy keys whose effect is not in a queue's settings. */
     private static final Map<String, String> OTHER_KEYS = Map.of(
             "alternate-exchange", "conformance.RoutingTest#*",
-            "target-group-size", "broker.catalog.ReplicaDecisionsTest#theLargerOfTargetArgumentAndPolicyCounts",
+            "target-group-size", "broker.catalog.ReplicaDecisionsTest#theTargetGroupSizeIsTheLargerOfArgumentAndPolicy",
             "member-placement-tag", "broker.catalog.ZonesTest#*",
             "queue-leader-locator", "broker.catalog.QueueLocatorTest#*",
             "queue-master-locator", "broker.catalog.QueueLocatorTest#aPolicySpreadsQueuesWithoutALocatorArgument");
