@@ -8,7 +8,10 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Reads a queue's messages without delivering them, from its memory and its log. On the queue's loop. */
+/**
+ * Reads one page of a queue's messages without delivering them, from memory and from the log. It runs on the queue's
+ * loop.
+ */
 final class Browsing {
     private static final int PAGE_MESSAGES = 1_000;
     private static final int READ_BYTES = 1 << 20;
@@ -20,7 +23,9 @@ final class Browsing {
     /** Messages from this position on belong to later pages. */
     private long next;
 
-    /** Whether the page lacks a delivery whose body only the log has. */
+    /**
+     * Whether an unsettled delivery in the page's range has released its body, which must then be read from the log.
+     */
     private boolean hasReleased;
 
     Browsing(long from, long end) {
@@ -29,7 +34,7 @@ final class Browsing {
         this.next = end;
     }
 
-    /** Offers a message that is in memory. */
+    /** Adds a message that is in memory to the page, if its position is in the page's range. */
     void offer(QueueEntry entry) {
         if (entry.position() < from || entry.position() >= next) {
             return;
@@ -43,7 +48,7 @@ final class Browsing {
         }
     }
 
-    /** Adds the messages that only the log has. */
+    /** Adds the messages that must be read from the log, and passes the page to the receiver. */
     void finish(QueueStorage storage, Receiver<Browsed> receiver) {
         if (storage.pagedOut.count() == 0 && !hasReleased) {
             receiver.receive(result());

@@ -63,7 +63,7 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        // Only the broker's own senders retry a refusal.
+        // Only the broker's own publishers, which retry refused messages, may pass on a remaining TTL.
         long ttl = ticket != null && ticket.retriesRefusal() ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
         Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);
@@ -71,7 +71,7 @@ final class Intake {
             if (window.discard(message, ticket)) {
                 return true;
             }
-            id = null; // The window keeps the id of the original.
+            id = null; // The message is exempt from deduplication, and the window already has its id.
         }
         if (wouldOverflow(settings, message)) {
             refuse(settings, message, ticket, nowMillis);
@@ -116,7 +116,10 @@ final class Intake {
         return true;
     }
 
-    /** A message with an id is stored even if it leaves at once: that makes its id safe. */
+    /**
+     * Stores a message. One with a deduplication id is stored even if it is consumed at once, so that its id becomes
+     * safe.
+     */
     private void store(@Nullable MessageId id, QueueEntry entry, @Nullable PublishTicket ticket, long nowMillis) {
         if (id == null) {
             storage.store(entry, ticket);
@@ -130,7 +133,10 @@ final class Intake {
         return ready.newEntry(message, storage.newPosition(), expiry, stamp, nowMillis);
     }
 
-    /** Under {@code at-least-once}, dead messages count until their dead letters are safe, as in RabbitMQ. */
+    /**
+     * Whether the queue's length limit requires refusing the message. Under {@code at-least-once}, dead messages count
+     * towards the limit until their dead letters are safe, as in RabbitMQ.
+     */
     private boolean wouldOverflow(QueueSettings settings, Message message) {
         long dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
         return gate.requiresRefusal(dead * deadLetters.count() + 1, dead * deadLetters.bytes() + message.bodyBytes());

@@ -60,7 +60,7 @@ public final class KeyControl {
 
     // Actions.
 
-    /** In a plain queue, it retries all messages with this routing key. */
+    /** Retries a parked key now. In a plain queue, it retries all parked messages with this routing key. */
     public Outcome retry(byte[] key, long nowMillis) {
         Outcome outcome = Outcome.NOT_PARKED;
         for (long id : idsOf(key)) {
@@ -86,7 +86,7 @@ public final class KeyControl {
         return outcome;
     }
 
-    /** Rejects what {@link #find} has found. */
+    /** Rejects the message that {@link #find} has found. */
     public Outcome skip(Found found, long nowMillis) {
         return found.message == null || deliveries.skip(found.message, nowMillis)
                 ? found.outcome
@@ -94,8 +94,10 @@ public final class KeyControl {
     }
 
     /**
-     * In a plain queue, the positions of the key's failing messages, or else of its unacknowledged head. In an elastic
-     * queue, its hash. A listed key is found by its text, which may be shortened or stand for another type.
+     * Returns the {@linkplain Backlog#keyId key ids} for a key that an operator names. In a plain queue, these are the
+     * positions of the key's failing messages, or else of the oldest unacknowledged message if it has this key. In an
+     * elastic queue, the id is the key's hash. A stuck key is matched by its listed text, which may be shortened, or
+     * may represent a value that is not a string.
      */
     private List<Long> idsOf(byte[] key) {
         List<Long> listed = retries.stuck().values().stream()
@@ -121,7 +123,8 @@ public final class KeyControl {
     /**
      * Finds a key's oldest ready or unsettled message, at once or after reading the log.
      *
-     * @param position that it must have, or {@link KeyOperations#ANY_POSITION}. In a plain queue it selects the message
+     * @param position the position that the message must have, or {@link KeyOperations#ANY_POSITION}. In a plain queue
+     *     it selects the message
      */
     public void find(byte[] key, long position, Receiver<Found> receiver) {
         List<Long> ids = idsOf(key);
@@ -137,7 +140,10 @@ public final class KeyControl {
         });
     }
 
-    /** The key has no message up to {@code after}. Messages move during a read, so each step looks everywhere again. */
+    /**
+     * Searches for the key's first message after position {@code after}. Messages may be paged in or out during a read,
+     * so each step searches both memory and the log again.
+     */
     private void search(long id, long after, int reads, Receiver<Found> receiver) {
         long nextPagedOut = elastic != null ? elastic.nextPagedOut(id, after) : id > after ? id : Long.MAX_VALUE;
         QueueEntry held = firstInMemory(id, after, nextPagedOut);
@@ -182,7 +188,7 @@ public final class KeyControl {
         return first[0];
     }
 
-    // Parked keys, for the changes of ordered rings.
+    // Queries about parked keys, for ring waits.
 
     /** See {@link KeyOperations#paused}. */
     public List<byte[]> paused() {

@@ -21,19 +21,22 @@ final class Lease {
         renew(nowMillis);
     }
 
-    /** The queue was used, or its consumers have changed. The lease runs only while there are none. */
+    /**
+     * Restarts the lease, because the queue was used or its consumers have changed. The lease runs only while the queue
+     * has no consumers.
+     */
     void renew(long nowMillis) {
         hasExpired = false;
         endMillis = consumers.count() == 0 ? QueueLimits.later(nowMillis, durationMillis) : QueueEntry.NEVER;
     }
 
-    /** Ends the lease for good, without expiry. */
+    /** Cancels the lease, so that the queue never expires. */
     void cancel() {
         durationMillis = QueueEntry.NEVER;
         renew(0);
     }
 
-    /** Returns true once, when the time has passed. */
+    /** Returns true on the first call after the lease has run out. */
     boolean expire(long nowMillis) {
         if (endMillis > nowMillis) {
             return false;

@@ -96,7 +96,10 @@ public final class MessageQueue {
     /** Whether it was deleted or abandoned. */
     private boolean isClosed;
 
-    /** A queue without messages or consumers. The log keeps its persistent messages, and others when memory is short. */
+    /**
+     * Creates a queue without messages or consumers. The log stores its persistent messages, and transient ones when
+     * memory is short.
+     */
     public MessageQueue(String name, QueueSettings settings, QueueOutput output, MessageLog log, long nowMillis) {
         this.name = name;
         this.output = output;
@@ -146,7 +149,7 @@ public final class MessageQueue {
     // Messages in.
 
     /**
-     * Takes a message, or refuses it if the queue is deleted, or full and its rule is to refuse.
+     * Accepts a message, or refuses it if the queue is deleted, or is full and its overflow setting rejects publishes.
      *
      * @param ticket receives the answer; null if the publisher wants none
      */
@@ -155,7 +158,7 @@ public final class MessageQueue {
     }
 
     /**
-     * The same, for a publish that its origin may send again. Returns whether the message was taken.
+     * Accepts or refuses a publish that its origin may send again. Returns whether the message was accepted.
      *
      * @param redelivered whether an earlier leader may have delivered it
      */
@@ -178,7 +181,7 @@ public final class MessageQueue {
         return window.isDuplicate(message, nowMillis);
     }
 
-    /** New messages get no lower position than this. */
+    /** Makes sure that new messages get this position or a higher one. */
     public void publishFrom(long position) {
         storage.continueFrom(position);
     }
@@ -212,7 +215,7 @@ public final class MessageQueue {
 
     // Messages out.
 
-    /** Holds back its newer messages while an ordered ring changes. */
+    /** The gate, which holds back the queue's newer messages during a ring wait. */
     public Gate gate() {
         return gate;
     }
@@ -244,7 +247,10 @@ public final class MessageQueue {
         browsing.finish(storage, receiver);
     }
 
-    /** Fetches a browsed message from any place. It stays until it is settled. Returns null if it is not ready. */
+    /**
+     * Fetches a browsed message, wherever it is in the queue, as an unsettled delivery. Returns null if it is not
+     * ready.
+     */
     public @Nullable Delivery take(LogListener.Stored stored, long nowMillis) {
         int attempt = deliveries.claim(stored, null);
         feed.followUp(deliveries, nowMillis);
@@ -298,7 +304,10 @@ public final class MessageQueue {
         deliveries.annotate(delivery, header);
     }
 
-    /** Uses the credit that an answer has returned. New messages go first, so that a long retry does not delay them. */
+    /**
+     * Forwards more dead letters or due messages, after a target's answer has returned credit. New messages go before
+     * retries, so that a long backlog of retries does not delay them.
+     */
     private void forward(long nowMillis) {
         deadLetters.send();
         feed.followUp(deliveries, nowMillis);
@@ -349,7 +358,10 @@ public final class MessageQueue {
         }
     }
 
-    /** A channel closes: see {@code QueuePort.close}. Consumers that are not this queue's are ignored. */
+    /**
+     * Removes a closed channel's consumers and requeues its deliveries: see {@code QueuePort.close}. Consumers that are
+     * not this queue's are ignored.
+     */
     public void remove(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         boolean any = consumers.remove(leaving, true, nowMillis);
         settle(unacknowledged.size() == 1 ? Settlement.ABANDON : Settlement.SUSPECT, unacknowledged, nowMillis);
@@ -358,7 +370,9 @@ public final class MessageQueue {
         }
     }
 
-    /** Stops or resumes all deliveries to consumers. They keep what they have, and {@link #get} still works. */
+    /**
+     * Stops or resumes all deliveries to consumers. They keep their unsettled deliveries, and {@link #get} still works.
+     */
     public void pauseConsumers(boolean on, long nowMillis) {
         if (on != consumers.isPaused()) {
             consumers.setPaused(on);
@@ -399,7 +413,7 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** From now on a consumer needs credit for each delivery, or no longer does. */
+    /** Sets whether a consumer needs credit for each delivery. */
     public void requireCredit(QueueConsumer consumer, boolean required, long nowMillis) {
         consumer.requireCredit(required);
         if (!required) {
@@ -433,7 +447,7 @@ public final class MessageQueue {
         consumers.resume(consumer);
     }
 
-    /** Gives resumed consumers the deliveries that they hold. */
+    /** The interface through which resumed consumers claim the deliveries that they already hold. */
     public Claimable claims() {
         return deliveries;
     }
@@ -441,9 +455,9 @@ public final class MessageQueue {
     // The queue as a whole.
 
     /**
-     * Follows new settings: a policy has changed. Messages that are in the queue keep their time to live.
+     * Applies new settings after a policy has changed. Messages that are in the queue keep their time to live.
      *
-     * @throws IllegalArgumentException if something differs that is fixed when a queue is declared
+     * @throws IllegalArgumentException if a setting differs that is fixed when a queue is declared
      */
     public void update(QueueSettings next, long nowMillis) {
         if (!settings.mayBecome(next)) {
@@ -457,7 +471,7 @@ public final class MessageQueue {
             feed.adopt(next, nowMillis);
             retries.adopt(next, nowMillis);
             deadLetters.adopt(next);
-            forwarding.retry(nowMillis + Forwarding.RETRY_MILLIS); // The new rules may end the failures.
+            forwarding.retry(nowMillis + Forwarding.RETRY_MILLIS); // Retry now: the new settings may let it succeed.
             lease.adopt(next, nowMillis);
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
@@ -509,7 +523,7 @@ public final class MessageQueue {
         lease.renew(nowMillis);
     }
 
-    /** Whether the reason that {@link QueueOutput#unused} was given still holds. */
+    /** Whether the queue is still unused for the reason that it reported to {@link QueueOutput#unused}. */
     public boolean isUnused(UnusedReason reason) {
         return consumers.count() == 0 && !isClosed && (reason != UnusedReason.EXPIRED || lease.hasExpired());
     }
@@ -553,7 +567,7 @@ public final class MessageQueue {
         return storage.states();
     }
 
-    /** Everything up to and including this position is durable. */
+    /** Confirms the publishes up to and including this position, which the log has made durable. */
     public void durable(long position) {
         storage.durable(position);
     }
@@ -588,8 +602,9 @@ public final class MessageQueue {
     }
 
     /**
-     * The position up to which messages may have been delivered, for the queue that runs on this log next. A queue with priorities
-     * does not deliver by position, so it also notes in the log which later messages have come back. An elastic queue saves its table.
+     * Prepares the log for the next leader or restart, and returns the position up to which messages may have been
+     * delivered. A queue with priorities does not deliver by position, so it also records in the log which later
+     * messages were requeued. An elastic queue saves its assignment table.
      */
     public long noteSeen() {
         feed.saveTable();
@@ -597,10 +612,7 @@ public final class MessageQueue {
         return ready.noteSeen(unacked.count() > 0, nextPosition());
     }
 
-    /**
-     * Whether messages were requeued, or were dead-lettered and kept, since the last call. They could not be paged out
-     * before.
-     */
+    /** Whether requeued messages or waiting dead letters have become eligible for paging out since the last call. */
     public boolean takeMayPageOut() {
         return storage.takeMayPageOut();
     }

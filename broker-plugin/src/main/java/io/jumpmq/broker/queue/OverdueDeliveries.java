@@ -23,12 +23,12 @@ final class OverdueDeliveries {
     private final UnackedMessages unacked;
     private final Retries retries;
 
-    // A plain queue's head at the last review.
+    // The position of a plain queue's head at the last review.
     private long headPosition = -1;
     private int headAttempt;
     private long headSinceMillis;
 
-    // An elastic queue's overdue keys at the last review.
+    // The number of an elastic queue's overdue keys at the last review.
     private volatile int keys;
     private volatile long oldestSinceMillis = QueueEntry.NEVER;
 
@@ -60,7 +60,9 @@ final class OverdueDeliveries {
         return isHeadHeld() ? unacked.entries().filter(entry -> entry.position() == headPosition) : Stream.empty();
     }
 
-    /** One delivery of at least this age for each key that is not failing or paused, the oldest first. */
+    /**
+     * Returns one unsettled delivery of at least this age for each key that is not failing or paused, the oldest first.
+     */
     List<QueueEntry> find(long minAgeMillis, long nowMillis) {
         Set<Long> seen = new HashSet<>();
         return (ready instanceof BucketBacklog ? unacked.entries() : head())
@@ -79,7 +81,10 @@ final class OverdueDeliveries {
                 : nowMillis - headSinceMillis;
     }
 
-    /** Adds the overdue keys, from any thread. A plain queue's head does not count, because other messages pass it. */
+    /**
+     * Adds the overdue keys to the figures of failing keys. Any thread may call it. A plain queue's head is not
+     * counted, because it does not block other messages.
+     */
     StuckFigures addTo(StuckFigures failing) {
         return new StuckFigures(
                 failing.stuckKeys() + keys,

@@ -139,7 +139,10 @@ public final class QueueStatistics {
         }
     }
 
-    /** All memory that the queue's messages take, with their places in the log's index and reservations for loads. */
+    /**
+     * All memory that the queue's messages take, including their entries in the log's index and the reservations for
+     * loads.
+     */
     public long footprint() {
         return heldFootprint()
                 + (long) storage.pagedOut.count() * pagedOutBytes
@@ -170,7 +173,10 @@ public final class QueueStatistics {
                 counters);
     }
 
-    /** On the queue's loop. The head's timestamp is unknown while it is paged out. */
+    /**
+     * Returns the queue's current counts. Call it on the queue's loop. The first message's timestamp is unknown while
+     * it is paged out.
+     */
     QueueStat stat(long nextPosition) {
         QueueEntry head = ready.head();
         Long timestamp = head == null ? null : head.message().header().timestamp();

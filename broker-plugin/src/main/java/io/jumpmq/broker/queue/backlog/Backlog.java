@@ -15,7 +15,7 @@ public interface Backlog {
     /** No message at or above this position may be delivered. Only the {@link Gate} calls this. */
     default void setGate(long position) {}
 
-    /** The parked keys, their messages and the buckets that they hold; see {@code StuckFigures}. */
+    /** The numbers of parked keys, of their messages, and of the buckets that they block; see {@code StuckFigures}. */
     record Parked(int keys, int messages, int heldBuckets) {}
 
     /** The number of ready messages, including parked ones. */
@@ -27,13 +27,13 @@ public interface Backlog {
     /** The footprint of the messages that consumers could catch up on if publishers paused. */
     long lagBytes();
 
-    /** Whether it has stopped in front of a message that cannot be read. Any thread. */
+    /** Whether delivery has stopped at a message that cannot be read. Any thread may call it. */
     boolean isStopped();
 
     /** The first message; null if none is ready, or it is paged out. */
     @Nullable QueueEntry head();
 
-    /** No ready message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    /** A lower bound for the positions of the ready messages; {@link Long#MAX_VALUE} if there are none. */
     long firstPosition();
 
     /** Creates the entry for a published message, without adding it to the backlog. */
@@ -55,7 +55,10 @@ public interface Backlog {
         restore(entry);
     }
 
-    /** Identifies the messages that must wait for each other. Unless the queue is elastic, each message is alone. */
+    /**
+     * Returns an id that is shared by messages which must be processed in order: the key's hash in an elastic queue. In
+     * other queues it is the position, so no two messages share an id.
+     */
     default long keyId(Message message, long position) {
         return position;
     }
@@ -70,7 +73,10 @@ public interface Backlog {
 
     default void unpark(long keyId) {}
 
-    /** Whether {@link #recover} has just found this message. Only an elastic queue, which has pauses, can tell. */
+    /**
+     * Whether {@link #recover} has just found a message at this position in the key's bucket. Only elastic queues
+     * implement it, because only their keys can be paused.
+     */
     default boolean hasRecovered(long keyId, long position) {
         return false;
     }
@@ -80,7 +86,7 @@ public interface Backlog {
         return new Parked(0, 0, 0);
     }
 
-    /** Removes a message from any place. Returns null if it is not ready. */
+    /** Removes a message, wherever it is in the backlog. Returns null if it is not ready. */
     @Nullable QueueEntry remove(LogListener.Stored stored);
 
     /** Visits the messages in memory. */

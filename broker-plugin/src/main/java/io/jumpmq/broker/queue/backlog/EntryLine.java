@@ -72,8 +72,7 @@ final class EntryLine {
         first = Objects.requireNonNull(drained.next, "the line goes on behind a drained chunk");
         head = 0;
         drained.next =
-                null; // Otherwise an emptied chunk in the old generation would keep its successors alive until they are
-                      // promoted too.
+                null; // Unlink it, or a dead chunk in the old generation would keep its successors alive.
     }
 
     private static final class Chunk {

@@ -13,7 +13,7 @@ public interface ForwardOutput {
      */
     record Route(Message message, List<Target> targets) {}
 
-    /** A destination. The targets for one destination are equal. */
+    /** A destination of forwarded messages. Instances for the same destination are equal. */
     interface Target {
         /** Identifies the destination on every node, and after a restart. */
         long id();
@@ -44,16 +44,19 @@ public interface ForwardOutput {
     /** Routes a message by the current bindings. */
     Route route(QueueEntry entry);
 
-    /** The same for a retry, which the statistics of exchanges do not count. */
+    /** Routes a message again for a retry, without counting it in the exchanges' statistics. */
     default Route reroute(QueueEntry entry) {
         return route(entry);
     }
 
-    /** Whether another message may be sent. If not, an answer or a {@code MessageQueue.tick} follows. */
+    /**
+     * Whether another message may be sent. If not, a later answer or {@code MessageQueue.tick} prompts the queue to ask
+     * again.
+     */
     default boolean hasCredit() {
         return true;
     }
 
-    /** A message is done at all its targets. */
+    /** Called when all targets of a message have answered {@link Result#DONE}. */
     default void forwarded() {}
 }

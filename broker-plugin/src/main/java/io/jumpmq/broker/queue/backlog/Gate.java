@@ -6,16 +6,17 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * Holds a queue's newer messages while an ordered ring changes, and keeps the queue's limits from dropping them for that.
+ * Holds back a queue's newer messages during a ring wait, and prevents the queue's TTL and length limits from dropping
+ * messages because of that wait.
  *
  * <ul>
- *   <li>A held message does not expire. Its TTL starts when the gate releases it.
- *   <li>Held messages do not count towards a length limit. Nor does the backlog that they leave behind, while consumers
- *       work it off. When held messages alone exceed a limit, the gate {@linkplain #isFull is full}.
+ * <li>A held message does not expire. Its TTL starts when the gate releases it.
+ * <li>Held messages do not count towards a length limit. Nor does the backlog that they leave behind, while consumers
+ *     work it off. When held messages alone exceed a limit, the gate {@linkplain #isFull is full}.
  * </ul>
  */
 public final class Gate {
-    /** Beyond this number the two oldest are merged, which can only lengthen a TTL. */
+    /** Beyond this number of releases the two oldest are merged, which can only lengthen a TTL. */
     private static final int MAX_RELEASES = 100;
 
     /** The gate released the positions from {@code first} to below {@code end} at this time. */
@@ -46,7 +47,7 @@ public final class Gate {
         limits = new QueueLimits(settings);
     }
 
-    /** The first position that it holds; {@link Backlog#NO_GATE} while it is open. */
+    /** The first position that the gate holds back; {@link Backlog#NO_GATE} while it is open. */
     public long position() {
         return position;
     }
@@ -87,7 +88,10 @@ public final class Gate {
         releases.add(release);
     }
 
-    /** The log keeps the expiry that a message got on arrival. A TTL of 0 lasts for the tick that follows the release. */
+    /**
+     * Restarts a released message's TTL from the time of its release, since the log stores only the expiry from its
+     * arrival. A TTL of 0 lasts for the tick that follows the release.
+     */
     private void restartTtl(QueueEntry entry) {
         if (!releases.isEmpty() && entry.expiresAtMillis() != QueueEntry.NEVER) {
             for (Release release : releases) {
@@ -99,7 +103,10 @@ public final class Gate {
         }
     }
 
-    /** For assertions: whether a ready message in memory has a lower position. It looks at each, and trusts no index. */
+    /**
+     * For assertions: whether a ready message in memory has a position below {@code end}. It scans all messages, so
+     * that it does not depend on an index.
+     */
     public boolean hasReadyBefore(long end) {
         boolean[] isFound = {false};
         ready.forEachHeld(entry -> isFound[0] |= entry.position() < end);
@@ -108,7 +115,10 @@ public final class Gate {
 
     // Length limits.
 
-    /** A published message is about to enter the backlog. */
+    /**
+     * Exempts a newly published message from the length limits if the gate holds it. Call it before the message enters
+     * the backlog.
+     */
     public void arriving(QueueEntry entry) {
         shrinkExemption();
         if (holds(entry.position())) {
@@ -136,7 +146,9 @@ public final class Gate {
         return true;
     }
 
-    /** Whether it holds more than the queue's length limit. Publishers must then wait until it opens. */
+    /**
+     * Whether the held messages alone exceed the queue's length limit. Publishers must then wait until the gate opens.
+     */
     public boolean isFull() {
         shrinkExemption();
         return isClosed() && limits.isExceededBy(exemptCount, exemptBytes);
@@ -166,8 +178,9 @@ public final class Gate {
     }
 
     /**
-     * Continues from an earlier leader's gate, once the backlog has recovered, and moves it to where the catalog has it now.
-     * The log does not say how many messages were held, so the whole backlog is exempt if any of it may have been.
+     * Restores an earlier leader's gate once the backlog has recovered, and moves it to {@code next}, its current
+     * position in the catalog. The log does not say how many messages were held, so the whole backlog is exempt if any
+     * of it may have been.
      *
      * @param encoded empty if no leader has stored its gate
      */

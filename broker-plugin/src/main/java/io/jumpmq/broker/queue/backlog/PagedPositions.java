@@ -6,15 +6,15 @@ import java.util.TreeMap;
 /**
  * The positions of the messages that a {@link PagedSequence} has paged out, as ranges.
  *
- * <p>Messages that have never left the sequence share one range, the tail: between them, the log has no other ready message of the same
- * priorities. Between messages that left and returned lie others, such as unacknowledged ones. These need runs that leave the
- * others out. All runs precede the tail.
+ * <p>Messages that have never left the sequence share one range, the <i>tail</i>: within it, the log has no other ready
+ * message of the same priorities. Requeued messages may be interleaved with others, such as unacknowledged ones. They
+ * are recorded in <i>runs</i>, which are exact ranges that exclude those others. All runs precede the tail.
  */
 final class PagedPositions {
     /** The value of {@link #first} when nothing is paged out. */
     static final long NONE = Long.MAX_VALUE;
 
-    /** From the first position of each run to its last. */
+    /** Maps the first position of each run to its last. */
     private final TreeMap<Long, Long> runs = new TreeMap<>();
 
     private long tailFirst = NONE;
@@ -92,7 +92,10 @@ final class PagedPositions {
         return true;
     }
 
-    /** Turns the tail into a run, because a later message leaves and may return. */
+    /**
+     * Turns the tail into a run. This is needed when a later message leaves the sequence, since that message may
+     * return.
+     */
     void closeTail() {
         if (tailFirst != NONE) {
             runs.put(tailFirst, tailLast);

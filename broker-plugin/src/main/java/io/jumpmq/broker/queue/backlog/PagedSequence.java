@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * memory. At most one load is in flight.
  */
 public final class PagedSequence {
-    /** The ticket of the sequence of dead letters. The ticket of any other is its index in the {@link PriorityBacklog}. */
+    /**
+     * The ticket (the id in load requests) of the sequence of dead letters. The ticket of any other sequence is its
+     * index in the {@link PriorityBacklog}.
+     */
     public static final int DEAD = -1;
 
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -35,7 +38,7 @@ public final class PagedSequence {
     /** The totals, which the sequences of one backlog share. */
     private final Sum total;
 
-    /** Published messages, behind all that is paged out. */
+    /** The messages in memory that were appended after all paged-out ones. */
     private final EntryLine published = new EntryLine();
 
     /** All other messages in memory. */
@@ -50,10 +53,13 @@ public final class PagedSequence {
     private long heldBytes;
     private long insertedBytes;
 
-    /** The highest position that has left at the head. */
+    /** The highest position that has been taken from this sequence. */
     private long taken = -1;
 
-    /** Up to here, the log may have messages of these priorities that are not in this sequence. */
+    /**
+     * Up to this position, the log may have messages of these priorities that are not in this sequence. So paged-out
+     * positions up to it are recorded exactly.
+     */
     private long exactUpTo;
 
     /** When the first paged-out message expires. */
@@ -161,7 +167,9 @@ public final class PagedSequence {
         return entry;
     }
 
-    /** Published messages in front of it are treated as if they had left and returned. */
+    /**
+     * Removes a message that is in memory. Appended messages in front of it are treated as if they had been requeued.
+     */
     private @Nullable QueueEntry removeHeld(long position) {
         while (!published.isEmpty() && published.head().position() <= position) {
             QueueEntry entry = takePublished();
@@ -188,7 +196,7 @@ public final class PagedSequence {
         return null;
     }
 
-    /** Notes that a message has left, so that it can return. */
+    /** Records that a message has left the sequence, so that it is recognized as requeued if it returns. */
     void passed(QueueEntry entry) {
         taken = Math.max(taken, entry.position());
     }
@@ -218,12 +226,15 @@ public final class PagedSequence {
         return head == null ? positions.first() : head.position();
     }
 
-    /** Whether the head has been taken before. */
+    /** Whether the head is a requeued message. */
     boolean hasReturns() {
         return headPosition() <= taken;
     }
 
-    /** When the head expires. In the past if only a load can tell; never while no load can start. */
+    /**
+     * When the head expires. Returns a past time if the head must be loaded to find out, and {@link QueueEntry#NEVER}
+     * while no load can start.
+     */
     public long headExpiresAtMillis() {
         QueueEntry head = head();
         if (head != null) {
@@ -237,7 +248,7 @@ public final class PagedSequence {
         published.forEach(visitor);
     }
 
-    /** No paged-out message below this position is delivered for the first time. */
+    /** The lowest position at which a paged-out message may never have been delivered. */
     long firstUnseenPagedOut() {
         return Math.max(positions.tailFirst(), seen + 1);
     }

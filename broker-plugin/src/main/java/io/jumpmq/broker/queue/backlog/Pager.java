@@ -12,8 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a set of messages out of memory and back. It keeps their accounts, reserves memory for loads and reads the
- * log's answers; its owner remembers the positions, and chooses which to load. At most one load is in flight.
+ * Moves a set of messages out of memory and back. It counts them and their bytes, reserves memory for loads and
+ * interprets the log's answers. The backlog that owns it remembers the positions, and chooses which to load. At most
+ * one load is in flight.
  */
 public final class Pager {
     /** The most that one load reads for one consumer, unless a single message is larger. */
@@ -37,7 +38,10 @@ public final class Pager {
     private final Sum total;
     private final Sum.PagedOut pagedOut = new Sum.PagedOut();
 
-    /** A moving average, because the log's index has only the sizes of bodies. */
+    /**
+     * The moving average of the messages' header sizes. It is an estimate because the log's index has only the sizes of
+     * bodies.
+     */
     private int headerBytes;
 
     private long[] requested = NO_POSITIONS;
@@ -70,7 +74,7 @@ public final class Pager {
         return (int) Math.max(1, Math.min(MAX_LOAD_MESSAGES, Math.min(MAX_LOAD_BYTES, bytes) / messageBytes()));
     }
 
-    // Accounts.
+    // Counting the paged-out messages.
 
     public void pageOut(QueueEntry entry) {
         measure(entry);
@@ -97,7 +101,7 @@ public final class Pager {
         return entry;
     }
 
-    /** The same, with a new entry that the caller has made. */
+    /** Counts a loaded message as in memory again, with an entry that the caller has created. */
     public void pageIn(LogListener.Stored stored, QueueEntry entry) {
         measure(entry);
         storage.loaded(entry, stored, pagedOut);
@@ -115,14 +119,17 @@ public final class Pager {
         clearIfEmpty();
     }
 
-    /** Bytes are left over if the size of a skipped message was unknown. */
+    /**
+     * Resets the counts when no message is paged out. Bytes may be left over if the size of a skipped message was
+     * unknown.
+     */
     private void clearIfEmpty() {
         if (pagedOut.count() == 0) {
             clear();
         }
     }
 
-    /** Forgets all messages. A load in flight brings no {@link #pages}. */
+    /** Forgets all messages. {@link #pages} will return nothing for a load that is in flight. */
     public void clear() {
         total.add(-pagedOut.count(), -pagedOut.bytes());
         storage.dropped(pagedOut);
@@ -171,7 +178,9 @@ public final class Pager {
         storage.log().load(from, priorities, maxMessages, maxBytes, ticket);
     }
 
-    /** Loads the first of these positions, as far as the reservation lasts. Pass the answer to {@link #pages}. */
+    /**
+     * Loads as many of these positions as fit into the reserved memory, in order. Pass the answer to {@link #pages}.
+     */
     public void load(long[] positions) {
         isLoading = true;
         requested = positions;
@@ -188,7 +197,7 @@ public final class Pager {
         for (LogListener.Unreadable one : loaded.unreadable()) {
             answers.put(one.position(), new Page(one.position(), null, one.bodyBytes(), loaded.stops()));
         }
-        // The log reads from the front until its limit, so it does not have a position that it has passed over.
+        // The log reads the positions in order up to its size limit, so a position that it has skipped does not exist.
         boolean foundNone = answers.isEmpty();
         List<Page> pages = new ArrayList<>();
         for (int i = 0; i < requested.length && (foundNone || !answers.isEmpty()); i++) {

@@ -11,8 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The new headers of deliveries whose bodies were released. The log rewrites only whole messages, so each body is read first, one at a
- * time. A header stays here until its message is loaded or deleted, because a load may have started before the rewrite.
+ * The changed headers of deliveries whose bodies were released from memory. The log rewrites only whole messages, so
+ * each body is read first, one at a time. A header stays here until its message is loaded or deleted, because a load
+ * may have started before the rewrite.
  */
 public final class PendingAnnotations {
     public static final int TICKET = -3;
@@ -74,7 +75,7 @@ public final class PendingAnnotations {
         return pending.entry.message().header();
     }
 
-    /** Forgets all other messages. */
+    /** Forgets all messages except those at these positions. */
     void retainAll(Set<Long> positions) {
         byPosition.keySet().retainAll(positions);
         footprint = byPosition.values().stream().mapToLong(Pending::footprint).sum();

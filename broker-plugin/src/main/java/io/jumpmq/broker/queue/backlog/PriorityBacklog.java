@@ -32,7 +32,7 @@ public final class PriorityBacklog implements Backlog {
     private final boolean isQuorum;
     private final Sum total = new Sum();
 
-    /** By ascending priority; each is created with its first message. */
+    /** The sequences by ascending priority. Each is created with its first message. */
     private final @Nullable PagedSequence[] byLevel;
 
     /** The sequences that exist, in no order. */
@@ -40,7 +40,7 @@ public final class PriorityBacklog implements Backlog {
 
     private final PagedSequence lowest;
 
-    /** Created with its first message. */
+    /** The messages that wait for a retry; null until there has been one. */
     private @Nullable ParkedMessages parked;
 
     /** No level above this one has messages. */
@@ -160,7 +160,10 @@ public final class PriorityBacklog implements Backlog {
         }
     }
 
-    /** Makes the oldest parked message the head, if it would be that without its delay. The caller drops the head. */
+    /**
+     * Releases the oldest parked message if it would be the head without its retry delay, so that the caller can drop
+     * it.
+     */
     public void unparkHead() {
         if (parked != null && parked.sum.count() > 0) {
             PagedSequence next = next();
@@ -222,7 +225,7 @@ public final class PriorityBacklog implements Backlog {
         }
     }
 
-    /** The sequence whose turn it is. Only this one reads ahead: two would push each other out of memory. */
+    /** The sequence that delivers next. Only this one reads ahead, because two would push each other out of memory. */
     public PagedSequence next() {
         PagedSequence next = nextByPriority();
         for (int level = top; gate != NO_GATE && level >= 0 && isGated(next.headPosition()); level--) {
@@ -250,7 +253,10 @@ public final class PriorityBacklog implements Backlog {
         return hasReturns || turn == TURNS - 1 ? oldest() : urgent;
     }
 
-    /** Of a paged-out head only a lower bound is known. If that wins, the head is loaded and compared again. */
+    /**
+     * The sequence with the oldest head. For a paged-out head only a lower bound is known; if that is the lowest, the
+     * head is loaded and compared again.
+     */
     private PagedSequence oldest() {
         PagedSequence oldest = lowest;
         for (PagedSequence sequence : sequences) {
@@ -326,7 +332,7 @@ public final class PriorityBacklog implements Backlog {
                 sequence.seen = lowest.seen;
             }
         }
-        // The head's expiry must be known. One message is enough: there may be thousands of queues.
+        // Load the head to learn its expiry. Load only one message, because there may be thousands of queues.
         (isQuorum ? sequences : List.of(next())).forEach(sequence -> sequence.load(1, Long.MAX_VALUE, 0));
     }
 
@@ -335,7 +341,7 @@ public final class PriorityBacklog implements Backlog {
         Objects.requireNonNull(byLevel[loaded.ticket()]).loaded(loaded);
     }
 
-    // Which messages are redelivered when they come from the log.
+    // Tracking which messages must be marked as redelivered when they are loaded from the log.
 
     @Override
     public void markSeen(QueueEntry entry) {
@@ -347,8 +353,9 @@ public final class PriorityBacklog implements Backlog {
     }
 
     /**
-     * A message that has passed a backlog of lower priority must not make all of that redelivered,
-     * so it counts only if the log could not tell by its delivery count.
+     * See {@code MessageQueue.noteSeen}. An urgent message that has overtaken a backlog must not cause that whole
+     * backlog to be marked as redelivered. So its position is used only if its delivery count in the log does not show
+     * that it was delivered.
      */
     @Override
     public long noteSeen(boolean hasUnacknowledged, long nextPosition) {

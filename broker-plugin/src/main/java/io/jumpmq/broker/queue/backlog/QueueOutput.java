@@ -16,7 +16,7 @@ public interface QueueOutput extends ForwardOutput {
         return Integer.MAX_VALUE;
     }
 
-    /** Whether the queue has a replica set, so that another leader may replace it without its knowledge. */
+    /** Whether the queue is replicated, so that another leader may replace this one without its knowledge. */
     default boolean isReplicated() {
         return false;
     }
@@ -31,9 +31,11 @@ public interface QueueOutput extends ForwardOutput {
     default void discardedDuplicate() {}
 
     /**
-     * Reserves memory for a load from the log. If that is refused, {@code MessageQueue.tick} is called once memory has been released.
+     * Reserves memory for a load from the log. If that is refused, {@code MessageQueue.tick} is called once memory has
+     * been released.
      *
-     * @param outstandingBytes what the queue holds and cannot page out, with the next message; 0 if the load adds nothing to that
+     * @param outstandingBytes the memory that the queue cannot page out, plus the size of the next message; 0 if the
+     *     load will not increase that memory
      */
     default boolean reserve(long bytes, long outstandingBytes) {
         return true;
@@ -44,7 +46,10 @@ public interface QueueOutput extends ForwardOutput {
         return Long.MAX_VALUE;
     }
 
-    /** Null unless the queue holds the messages of a delayed exchange. Asked once, when the queue is created. */
+    /**
+     * The output for due messages; null unless the queue holds the messages of a delayed exchange. It is called once,
+     * when the queue is created.
+     */
     default @Nullable DelayOutput delays() {
         return null;
     }

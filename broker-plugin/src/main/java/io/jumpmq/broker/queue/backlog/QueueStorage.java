@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Puts a queue's messages into its log and takes them out again, and accounts for where they are. */
+/** Appends a queue's messages to its log and deletes them, and counts those in memory and those that are paged out. */
 public final class QueueStorage {
     private final MessageLog log;
     private final QueueOutput output;
@@ -102,7 +102,9 @@ public final class QueueStorage {
         store(entry, ticket, true);
     }
 
-    /** As {@link #store}, but a persistent message's confirm waits for the log even if it leaves the queue before. */
+    /**
+     * As {@link #store}, but a persistent message's confirm waits for the log even if the message is consumed first.
+     */
     public void storeUntilSafe(QueueEntry entry, @Nullable PublishTicket ticket) {
         store(entry, ticket, false);
     }
@@ -148,7 +150,7 @@ public final class QueueStorage {
         return logsEverything;
     }
 
-    /** Appends a message as transient, unless the log has it. */
+    /** Appends a message to the log as transient, unless it is already there. */
     public void log(QueueEntry entry) {
         if (!entry.logged()) {
             entry.markLogged();
@@ -161,7 +163,7 @@ public final class QueueStorage {
         return isDurable && (isQuorum || message.header().persistent());
     }
 
-    /** Everything up to and including this position is durable. */
+    /** Confirms the publishes up to and including this position, which the log has made durable. */
     public void durable(long position) {
         states.durable(position);
         while (!becomingDurable.isEmpty() && becomingDurable.element().position() <= position) {
@@ -188,7 +190,9 @@ public final class QueueStorage {
         }
     }
 
-    /** Leaves a delivered message's body to the log, which gets the message if it does not have it. */
+    /**
+     * Releases a delivered message's body from memory, after appending the message to the log if it is not there yet.
+     */
     public void releaseBody(QueueEntry entry) {
         log(entry);
         log.detachEntries();
@@ -206,7 +210,10 @@ public final class QueueStorage {
         }
     }
 
-    /** If a stored message is ready again, notes that in the log. With priorities, its position does not tell that after a restart. */
+    /**
+     * Records in the log that a stored message was requeued. With priorities, a restarted queue cannot infer that from
+     * the position.
+     */
     void recordReturn(QueueEntry entry) {
         if (entry.logged() && entry.redelivered() && entry.death() == null) {
             entry.raiseCounts(entry.acquiredCount(), 1);
@@ -214,7 +221,10 @@ public final class QueueStorage {
         }
     }
 
-    /** A delivered message is ready again. The log keeps its delivery count if that matters, or if it is about to be paged out. */
+    /**
+     * Handles a requeued message. Its delivery count is written to the log if {@code isCounted}, or if the message is
+     * about to be paged out.
+     */
     public void requeued(QueueEntry entry, boolean isCounted) {
         mayPageOut = true;
         if (entry.logged() && (isCounted || (!entry.hasBody() && entry.deliveryCount() > 0))) {
@@ -224,7 +234,7 @@ public final class QueueStorage {
 
     // Messages in memory.
 
-    /** A message that could not be paged out has entered a sequence. */
+    /** Notes that a message has become eligible for paging out. */
     public void noteMayPageOut() {
         mayPageOut = true;
     }
@@ -258,7 +268,7 @@ public final class QueueStorage {
         }
     }
 
-    /** A message no longer counts for the queue, but the log keeps it. */
+    /** Removes a message from the queue's counts, but not from the log. */
     public void release(QueueEntry entry) {
         if (entry.persistent()) {
             entry.markPersistentCounted(false);
@@ -276,15 +286,15 @@ public final class QueueStorage {
         }
     }
 
-    /** A consumer has taken a message for good, so its publisher need not wait for the log. */
+    /** Deletes a consumed message, and confirms its publish without waiting for the log. */
     public void consumed(QueueEntry entry) {
         delete(entry);
         confirm(entry.confirm());
     }
 
     /**
-     * The queue has purged, dropped or dead-lettered a message. If it has replicas, the confirm waits until that is safe: a deposed
-     * leader must not confirm what its successor would have kept.
+     * Deletes a message that was purged, dropped or dead-lettered. In a replicated queue, its confirm waits until the
+     * deletion is safe: a deposed leader must not confirm a message that its successor would have kept.
      */
     public void discard(QueueEntry entry) {
         delete(entry);
@@ -323,7 +333,7 @@ public final class QueueStorage {
 
     // Paged-out messages. Each call also updates {@code part}, the sum of one pager.
 
-    /** A message leaves memory; the log gets it if it does not have it. */
+    /** Counts a message as paged out, and appends it to the log if it is not there yet. */
     void pageOut(QueueEntry entry, Sum.PagedOut part) {
         uncountHeaders(entry);
         countPersistent(entry);
@@ -365,7 +375,7 @@ public final class QueueStorage {
         reservedBytes -= bytes;
     }
 
-    /** A message is in memory again. */
+    /** Counts a loaded message as in memory again. */
     void loaded(QueueEntry entry, LogListener.Stored stored, Sum.PagedOut part) {
         entry.markLoaded(stored, isPersistent(stored.message()));
         afterLoad.accept(entry);
@@ -377,7 +387,7 @@ public final class QueueStorage {
         }
     }
 
-    /** A message cannot be read. The log keeps what is left of it until the queue is purged. */
+    /** Removes an unreadable message from the counts. Its damaged record stays in the log until the queue is purged. */
     void unreadable(int bodyBytes, Sum.PagedOut part) {
         hasUnreadable = true;
         boolean isPersistent = part.persistent.count() > 0;
@@ -387,14 +397,14 @@ public final class QueueStorage {
         }
     }
 
-    /** All paged-out messages of a pager are gone. */
+    /** Removes all paged-out messages of one pager from the counts. */
     void dropped(Sum.PagedOut part) {
         persistent.add(-part.persistent.count(), -part.persistent.bytes());
         part.persistent.add(-part.persistent.count(), -part.persistent.bytes());
         countPagedOut(-part.count(), -part.bytes(), false, part);
     }
 
-    /** Whether the log has messages that no entry in memory stands for. */
+    /** Whether the log has messages that are not in memory: paged-out or unreadable ones. */
     public boolean hasMoreInLog() {
         return pagedOut.count() > 0 || hasUnreadable;
     }
@@ -434,7 +444,7 @@ public final class QueueStorage {
         abandon();
     }
 
-    /** The queue has forgotten its messages. Publishers that still wait cannot be confirmed. */
+    /** Resets the counts, and tells waiting publishers that the outcome of their publishes is unknown. */
     public void abandon() {
         states.abandon();
         annotations.retainAll(Set.of());

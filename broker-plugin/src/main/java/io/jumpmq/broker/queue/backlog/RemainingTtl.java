@@ -16,7 +16,7 @@ public final class RemainingTtl {
         return message.with(message.header().with(HEADER, millis));
     }
 
-    /** In milliseconds; {@link QueueEntry#NEVER} if the message carries none. */
+    /** The remaining TTL in milliseconds; {@link QueueEntry#NEVER} if the message carries none. */
     public static long of(Message message) {
         return message.header().header(HEADER) instanceof Number millis
                 ? Math.max(0, millis.longValue())

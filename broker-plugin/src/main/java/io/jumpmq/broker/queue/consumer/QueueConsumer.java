@@ -15,10 +15,13 @@ public final class QueueConsumer {
     /** A group of consumers that a dispatcher treats as one. */
     public interface Member {}
 
-    /** A window that no bytes in flight can open again. */
+    /** A window so negative that reports of written bytes cannot make it positive again. */
     private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
 
-    /** A connection reports what it has written in steps of this size, so a smaller part of the window may be written already. */
+    /**
+     * A connection reports written bytes in steps of this size, so fewer unreported bytes may already have been
+     * written.
+     */
     private static final int REPORT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
     private ConsumerEndpoint endpoint;
@@ -81,7 +84,7 @@ public final class QueueConsumer {
         this.options = terms.member();
     }
 
-    /** The same, from the parts of a {@link Subscription} without member options. */
+    /** Creates a consumer from the parts of a {@link Subscription} without member options. */
     public QueueConsumer(
             ConsumerEndpoint endpoint,
             String tag,
@@ -121,7 +124,10 @@ public final class QueueConsumer {
         return options;
     }
 
-    /** Whether it gets nothing from its elastic queue: another consumer of its member is active, or that owns no bucket. Any thread. */
+    /**
+     * Whether it gets nothing from its elastic queue, because another consumer of its member is active, or the member
+     * owns no bucket. Any thread may call it.
+     */
     public boolean standsBy() {
         return standsBy;
     }
@@ -131,7 +137,7 @@ public final class QueueConsumer {
         return unacknowledged;
     }
 
-    /** Counts all its deliveries, and may overflow. */
+    /** The number of all its deliveries, which may overflow. */
     public int delivered() {
         return delivered;
     }
@@ -193,12 +199,12 @@ public final class QueueConsumer {
         }
     }
 
-    /** A delivery of this size goes to its connection. */
+    /** Shrinks the output window by the size of a delivery that is sent to the connection. */
     public void sent(int bytes) {
         windowBytes -= bytes;
     }
 
-    /** Its connection has written deliveries of this size. */
+    /** Grows the output window by the size of the deliveries that the connection has written. */
     public void written(int bytes) {
         windowBytes += bytes;
     }
@@ -217,7 +223,7 @@ public final class QueueConsumer {
         windowBytes = SHUT_WINDOW;
     }
 
-    /** Starts anew behind another endpoint, with a full window and without credit. */
+    /** Attaches the consumer to another endpoint, with a full window and without credit. */
     public void reattach(ConsumerEndpoint newEndpoint, Subscription terms) {
         endpoint = newEndpoint;
         prefetch = terms.prefetch();
@@ -227,12 +233,18 @@ public final class QueueConsumer {
         wantsCredit = false;
     }
 
-    /** A consumer that is held back gets nothing, so that a suspect is delivered alone. On the queue's loop. */
+    /**
+     * Stops or resumes deliveries to this consumer, so that a message which is suspected of crashing consumers can be
+     * delivered alone. Call it on the queue's loop.
+     */
     public void setHeldBack(boolean heldBack) {
         isHeldBack = heldBack;
     }
 
-    /** Returns by how much the unsettled deliveries that its connection has yet to write have grown since the last call. */
+    /**
+     * Recounts the bytes of unsettled deliveries that the connection has not yet written, and returns the change since
+     * the last call.
+     */
     public int recountUnwritten() {
         int before = unwrittenBytes;
         int inFlight = QueuePort.WINDOW_BYTES - windowBytes;
@@ -246,7 +258,7 @@ public final class QueueConsumer {
         isThrottled = on;
     }
 
-    /** A paused consumer has no room, because its queue is retiring. */
+    /** Stops or resumes deliveries to this consumer. Consumers are paused while their queue is retiring. */
     public void setPaused(boolean on) {
         isPaused = on;
     }
@@ -264,7 +276,10 @@ public final class QueueConsumer {
                 && (noAck || prefetch == 0 || unacknowledged < prefetch);
     }
 
-    /** Whether it takes a message now that its turn has come. If it only lacks credit, it asks for some. */
+    /**
+     * Whether the consumer can take a message, now that it is next in the rotation. If it lacks only credit, it asks
+     * for some.
+     */
     public boolean takesTurn() {
         if (hasRoom() && needsCredit && credit == 0) {
             wantsCredit = true;

@@ -75,7 +75,7 @@ public final class RoundRobin {
         consumer.inRotation = true;
     }
 
-    /** Takes a consumer out of the turn, until it joins again. */
+    /** Takes a consumer out of the rotation, until it joins again. */
     public void leave(QueueConsumer consumer) {
         Rank rank = consumer.rank;
         if (rank == null || !consumer.inRotation) {

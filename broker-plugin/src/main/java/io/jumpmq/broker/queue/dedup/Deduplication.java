@@ -41,14 +41,14 @@ public final class Deduplication {
     private final IdSet transientIds = new IdSet();
     final IdLog log;
 
-    /** The publishers of duplicates, until the log is safe. */
+    /** The tickets of discarded duplicates, whose confirms wait until the original messages are safe. */
     private final ArrayDeque<PublishTicket> waiting = new ArrayDeque<>(0);
 
     private DeduplicationSettings settings;
     private long maxIds = IdSet.CHUNK_IDS;
     private long sweepAtMillis = NEVER;
 
-    /** When the last id was accepted that the limit has evicted. */
+    /** The acceptance time of the newest id that was evicted because of the size limit. */
     private long evictedMillis = Long.MIN_VALUE;
 
     public Deduplication(
@@ -105,7 +105,9 @@ public final class Deduplication {
         return true;
     }
 
-    /** Must precede {@link #store}, and the choice of the message's position. */
+    /**
+     * Prepares the id log for a new message. Call it before the message gets its position, and before {@link #store}.
+     */
     public void prepare(Message message, long nowMillis) {
         if (storage.isPersistent(message)) {
             log.beforeAppend(storage.nextPosition(), nowMillis);
@@ -123,19 +125,22 @@ public final class Deduplication {
         report(nowMillis);
     }
 
-    /** By how much a message shortens the window. Its id is kept as if it had been accepted that much earlier. */
+    /**
+     * By how many milliseconds a message's {@code x-cache-ttl} shortens the window. Its id is kept as if it had been
+     * accepted that much earlier.
+     */
     long shortening(Message message) {
         Object value = message.header().header(TTL_HEADER);
         long ttl = value == null ? 0 : Delay.number(value);
         return ttl > 0 ? Math.max(0, settings.windowMillis() - ttl) : 0;
     }
 
-    /** The window has the ids that were accepted after this time. */
+    /** The start of the window, which holds the ids that were accepted after this time. */
     private long startMillis(long nowMillis) {
         return nowMillis - settings.windowMillis();
     }
 
-    /** Takes an id that the log has, perhaps twice, and perhaps from a node whose clock is ahead. */
+    /** Restores an id from the log. The id may appear twice, and its time may come from a node whose clock is ahead. */
     void restore(MessageId id, boolean persistent, long acceptedMillis, long nowMillis) {
         IdSet ids = persistent ? persistentIds : transientIds;
         long start = startMillis(nowMillis);
@@ -198,7 +203,7 @@ public final class Deduplication {
         sweepAtMillis = size() == 0 ? NEVER : nowMillis + SWEEP_MILLIS;
     }
 
-    /** If the queue moves with its transient messages, the log needs their ids too. */
+    /** Writes the ids of transient messages to the log, if the queue is moving to another node with those messages. */
     public void saveTransient() {
         if (!storage.logsEverything()) {
             return;

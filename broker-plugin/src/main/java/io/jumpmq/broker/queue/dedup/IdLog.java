@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps the ids of persistent messages in the queue's log. A stored message holds its own id, so the two become safe
- * together. Before the message leaves the log, the id is copied to a page, which therefore follows the message.
+ * Stores the ids of persistent messages in the queue's log. A stored message contains its own id, so the two become
+ * safe together. Before the message is deleted from the log, its id is copied to a <i>page</i>: a state record at a
+ * later position.
  *
- * <p>The messages whose ids are in no page are the <i>tail</i>. They lie within {@link #TAIL_POSITIONS} and {@link
- * #TAIL_MILLIS} of the last page, where a start finds them.
+ * <p>The messages whose ids are in no page yet are the <i>tail</i>. They lie within {@link #TAIL_POSITIONS} and {@link
+ * #TAIL_MILLIS} of the last page, where recovery looks for them.
  */
 final class IdLog {
     static final int TAIL_POSITIONS = 1024;
@@ -43,7 +44,7 @@ final class IdLog {
         this.states = states;
     }
 
-    /** Writes a page unless recovery would find a message that is appended now in the tail. */
+    /** Writes a page if the next message would otherwise lie too far from the last page for recovery to find it. */
     void beforeAppend(long nextPosition, long nowMillis) {
         lastMillis = nowMillis;
         if (pages.isEmpty()
@@ -53,12 +54,16 @@ final class IdLog {
         }
     }
 
-    /** The log has a message at this position, and the set has its id. */
+    /** Adds a stored message, whose id is in the set, to the tail. */
     void appended(long position) {
         tailPosition = Math.min(tailPosition, position);
     }
 
-    /** Messages up to this position may be deleted next, or marked as dead. */
+    /**
+     * Writes a page if messages of the tail may be deleted or marked as dead next.
+     *
+     * @param position the highest position that may be affected
+     */
     void beforeRemoval(long position) {
         if (position >= tailPosition) {
             write();
@@ -88,7 +93,10 @@ final class IdLog {
         pages.add(new Page(position, ids.end()));
     }
 
-    /** Deletes each page whose ids have left the set, once the ids that were its tail have left it too. */
+    /**
+     * Deletes each page whose ids have left the set. A page also marks the start of a tail, so it stays until the ids
+     * of the next page have left too.
+     */
     void trim() {
         while (!pages.isEmpty()) {
             Page oldest = pages.remove();

@@ -9,7 +9,7 @@ final class IdPage {
 
     private IdPage() {}
 
-    /** Encodes the ids between two sequence numbers, as far as the set still has them. */
+    /** Encodes the ids between two sequence numbers, except those that have already left the set. */
     static byte[] encode(long millis, IdSet ids, long from, long to) {
         long first = Math.max(from, ids.first());
         ByteBuffer page = ByteBuffer.allocate(Long.BYTES + (int) (to - first) * ID_BYTES);

@@ -5,7 +5,10 @@ import io.jumpmq.broker.queue.log.LogReplay;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 
-/** Refills a queue's window at its start: from the pages of its {@link IdLog}, and then from the tail. */
+/**
+ * Refills a starting queue's deduplication window: from the pages of its {@link IdLog}, and then from the messages
+ * after the last page (the tail).
+ */
 public final class IdRecovery {
     private static final long NO_PAGE = -1;
 
@@ -21,7 +24,7 @@ public final class IdRecovery {
         this.nowMillis = nowMillis;
     }
 
-    /** Takes the log's next state record. */
+    /** Restores the ids in a state record, if it is a page of ids. */
     public void visit(Stored record) {
         if (!StateSlot.IDS.has(record)) {
             return;
@@ -34,7 +37,7 @@ public final class IdRecovery {
             pagePosition = record.position();
             pageMillis = millis;
         } else {
-            storage.states().delete(record.position()); // This record was needed only for the queue's move.
+            storage.states().delete(record.position()); // Transient ids were stored only to move the queue to this node.
         }
     }
 
@@ -47,7 +50,10 @@ public final class IdRecovery {
         });
     }
 
-    /** A dead message in the tail was refused: the death of an accepted one writes a page first. */
+    /**
+     * Restores the id of a message in the tail. A dead message there must have been refused, because a page is written
+     * before an accepted one dies. So its id is ignored.
+     */
     private void visitTail(Stored stored) {
         boolean wasAccepted = !stored.isState() && stored.persistent() && stored.death() == null;
         MessageId id = wasAccepted ? window.idOf(stored.message()) : null;

@@ -1,16 +1,16 @@
 package io.jumpmq.broker.queue.dedup;
 
 /**
- * Ids with their times, in the order of their arrival: 24 bytes each, and 4 to 8 for the hash table. Each has a
- * sequence number, and only the oldest can be removed.
+ * A set of ids with their times, in the order of their arrival. An id takes 24 bytes, plus 4 to 8 in the hash table.
+ * Each has a sequence number, and only the oldest can be removed.
  *
- * <p>A slot of the table names its newest id, and each id the distance to the one before it. A chain ends where it
- * reaches a removed id, so a removal touches neither the table nor a chain.
+ * <p>A slot of the table holds the sequence number of its newest id, and each id holds the distance to the previous id
+ * of that slot. A chain ends where it reaches a removed id, so a removal changes neither the table nor a chain.
  */
 final class IdSet {
     static final int CHUNK_IDS = 256;
 
-    /** An id takes three words: its two halves, then its time above its distance. */
+    /** An id takes three longs: its two halves, then its time in the upper bits and its distance in the lower bits. */
     private static final int WORDS = 3;
 
     private static final int DISTANCE_BITS = 24;
@@ -18,13 +18,16 @@ final class IdSet {
     private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
     private static final long[] NO_CHUNK = {};
 
-    /** A ring with room for twice the table's size. */
+    /** A circular buffer of chunks of ids, with capacity for twice the table's size. */
     private long[][] chunks = {};
 
-    /** The lower 32 bits of sequence numbers. An outdated one may name an id of another slot, which is harmless. */
+    /**
+     * For each slot, the lower 32 bits of its newest id's sequence number. An outdated value may refer to an id of
+     * another slot, which is harmless.
+     */
     private int[] table = {};
 
-    /** Depends on the time, so that a publisher cannot prepare ids that share a slot. */
+    /** The hash multiplier. It depends on the time, so that a publisher cannot prepare ids that share a slot. */
     private long multiplier;
 
     private long first = 1;
@@ -71,7 +74,7 @@ final class IdSet {
         return false;
     }
 
-    /** The set must hold fewer than 2^24 ids. */
+    /** Adds an id. The set must hold fewer than 2^24 ids. */
     void add(MessageId id, long millis) {
         newestMillis = millis;
         if (size() == table.length) {
@@ -97,7 +100,7 @@ final class IdSet {
         return newestMillis + ((stored - (newestMillis << DISTANCE_BITS)) >> DISTANCE_BITS);
     }
 
-    /** {@link Long#MAX_VALUE} if the set is empty. */
+    /** The time of the oldest id; {@link Long#MAX_VALUE} if the set is empty. */
     long oldestMillis() {
         return size() == 0 ? Long.MAX_VALUE : millis(first);
     }

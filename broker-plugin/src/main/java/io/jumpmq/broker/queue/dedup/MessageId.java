@@ -17,13 +17,19 @@ import org.jspecify.annotations.Nullable;
 public record MessageId(long high, long low) {
     private static final Hasher128 HASHER = Hashing.xxh3_128();
 
-    /** Null if the message has no id, or an empty one. A dead letter has none, since it may return to its queue. */
+    /**
+     * Returns a message's id; null if it has none, or an empty one. A dead letter is treated as having none, since it
+     * may return to its queue.
+     */
     public static @Nullable MessageId of(MessageHeader header, IdSource source) {
         FieldTable headers = header.headers();
         return headers.has("x-death") ? null : of(header, headers, source);
     }
 
-    /** As {@link #of(MessageHeader, IdSource)}, but also for a dead letter, whose copy may lack {@code x-death}. */
+    /**
+     * As {@link #of(MessageHeader, IdSource)}, but it also returns a dead letter's id, because a republished copy may
+     * lack {@code x-death}.
+     */
     public static @Nullable MessageId ofOriginal(MessageHeader header, IdSource source) {
         return of(header, header.headers(), source);
     }
@@ -41,7 +47,10 @@ public record MessageId(long high, long low) {
         return new MessageId(hash.getMostSignificantBits(), hash.getLeastSignificantBits());
     }
 
-    /** A number counts as its text, because clients choose different widths for one value. */
+    /**
+     * Returns the bytes to hash. A number is hashed as its decimal text, because clients choose different widths for
+     * one value.
+     */
     private static byte[] bytes(Object value) {
         if (value instanceof LongString text) {
             return text.bytes();

@@ -16,8 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending messages of a delayed exchange, by due time and then by position. An entry's {@link QueueEntry#expiresAtMillis} is its
- * due time, so the log stores and replicates that like any expiry. A message counts until its destinations have confirmed it.
+ * The pending messages of a delayed exchange, by due time and then by position. An entry's {@link
+ * QueueEntry#expiresAtMillis} is its due time, so the log stores and replicates that like any expiry. A message is
+ * included in the counts until its destinations have confirmed it.
  */
 public final class DelayBacklog implements Backlog {
     private static final Comparator<QueueEntry> BY_DUE_TIME =
@@ -62,7 +63,7 @@ public final class DelayBacklog implements Backlog {
         return resident.isEmpty() || paging.mayPrecede(resident.first()) ? null : resident.first();
     }
 
-    /** When the first message is due; {@link QueueEntry#NEVER} if there is none, or the log's answer has to come first. */
+    /** When the first message is due; {@link QueueEntry#NEVER} if there is none, or a load must finish first. */
     long nextDueMillis() {
         QueueEntry head = head();
         return head == null ? paging.nextDueMillis() : head.expiresAtMillis();
@@ -73,11 +74,14 @@ public final class DelayBacklog implements Backlog {
         return total.count() == 0 ? Long.MAX_VALUE : 0;
     }
 
-    /** The message's own time to live starts in its destination. */
+    /**
+     * Creates an entry that expires at the message's due time. The message's own TTL starts only in its destination
+     * queue.
+     */
     @Override
     public QueueEntry newEntry(
             Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, long nowMillis) {
-        long dueMillis = delays.wallMillis() + Delay.millis(message) + 1; // The clock rounds down.
+        long dueMillis = delays.wallMillis() + Delay.millis(message) + 1; // Add 1, because the clock rounds down.
         return QueueEntry.of(message, position, dueMillis, 0, stamp);
     }
 

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Hands the messages of a {@link DelayBacklog} to {@link Forwarding} when they are due. */
 public final class DelayFeed implements Feed {
-    /** Timers do not follow the system clock, so the feed reads that at least this often while messages are pending. */
+    /**
+     * Timers do not follow changes of the system clock, so the feed reads the clock at least this often while messages
+     * are pending.
+     */
     private static final long CLOCK_CHECK_MILLIS = 1_000;
 
     private final DelayBacklog pending;
@@ -55,7 +58,10 @@ public final class DelayFeed implements Feed {
         deadlineMillis = QueueLimits.later(nowMillis, releaseDue());
     }
 
-    /** Returns how long to wait for the next message; {@link QueueEntry#NEVER} if another event continues the work. */
+    /**
+     * Forwards the messages that are due. Returns how long to wait for the next one; {@link QueueEntry#NEVER} if no
+     * timer is needed.
+     */
     private long releaseDue() {
         long wallMillis = delays.wallMillis();
         long dueMillis = pending.nextDueMillis();

@@ -24,7 +24,7 @@ final class DelayPaging {
     private final Consumer<QueueEntry> pagedIn;
     private final DueHeap heap = new DueHeap();
 
-    /** What the load in flight asks for, in due order. These are not in the heap meanwhile. */
+    /** The messages that are being loaded, by due time. They are not in the heap during the load. */
     private final List<Pending> loading = new ArrayList<>(0);
 
     /** The last position that the scan has to read. */
@@ -52,7 +52,7 @@ final class DelayPaging {
         return DueHeap.precedes(dueMillis, position, entry.expiresAtMillis(), entry.position());
     }
 
-    /** When {@link #load} has something to do. */
+    /** When the first paged-out message is due; {@link QueueEntry#NEVER} if there is none, or no load can start. */
     long nextDueMillis() {
         boolean waits = !pager.isIdle() || pager.isStopped();
         return waits || heap.isEmpty() ? QueueEntry.NEVER : heap.firstDueMillis();
@@ -77,7 +77,10 @@ final class DelayPaging {
         pager.load(from, Priorities.ALL, Pager.MAX_LOAD_MESSAGES, Pager.MAX_LOAD_BYTES);
     }
 
-    /** Loads the first messages that are due. The credit of their destinations bounds what the loads accumulate. */
+    /**
+     * Loads the first messages that are due. The destinations' credit limits how many loaded messages can pile up in
+     * memory.
+     */
     void load(long wallMillis, long keepBytes) {
         int most = pager.messagesIn(keepBytes);
         if (nextDueMillis() > wallMillis || !pager.reserve(most, pager.messageBytes())) {

@@ -9,7 +9,7 @@ public final class DueHeap {
     private static final int CHUNK_BITS = 10;
     private static final int CHUNK_ENTRIES = 1 << CHUNK_BITS;
 
-    /** The children of a node share a cache line or two. */
+    /** The heap is 4-ary, so that the children of a node share a cache line or two. */
     private static final int CHILDREN = 4;
 
     private static final long[] NO_CHUNK = {};
@@ -81,7 +81,7 @@ public final class DueHeap {
         size = 0;
     }
 
-    /** The child that leaves first. */
+    /** The index of the child that is due first. */
     private int firstChild(int parent) {
         int first = parent * CHILDREN + 1;
         int end = Math.min(size, first + CHILDREN);

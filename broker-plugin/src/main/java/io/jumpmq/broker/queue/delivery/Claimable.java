@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants a queue's {@linkplain Resumption.Claim claims}. A grant returns the attempt by which to settle the delivery, and takes the
- * consumer whose prefetch limit it counts against, if there is one. None delivers anything.
+ * Grants {@linkplain Resumption.Claim claims}, by which consumers keep their unsettled deliveries across a resumption.
+ * A grant returns the attempt number with which to settle the delivery. The delivery counts against the prefetch limit
+ * of the given consumer, if there is one. No method delivers a message.
  */
 public interface Claimable {
     /**
@@ -23,10 +24,15 @@ public interface Claimable {
      */
     int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer);
 
-    /** The same for a delivery of this queue that is still outstanding. Its old attempt becomes invalid. */
+    /**
+     * Grants a claim to a delivery of this leader that is still outstanding. Its old attempt number becomes invalid.
+     */
     int keep(Delivery delivery, @Nullable QueueConsumer consumer);
 
-    /** For a message that the queue lacks: {@code Resumed.GONE}, or an attempt that {@linkplain Resumed#holdsBucketOnly holds its bucket}. */
+    /**
+     * Handles a claim to a message that the queue lacks. Returns {@code Resumed.GONE}, or an attempt number that
+     * {@linkplain Resumed#holdsBucketOnly only holds the message's bucket}.
+     */
     int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer);
 
     /** See {@link LeaderPort#assign}. */

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /** A queue's consumers: which may join, and when deliveries pause. Its {@link Dispatcher} chooses among them. */
 public final class Consumers {
     /**
-     * How long the successor of a cancelled single active consumer waits for what that still holds. Clients cancel their
-     * consumers just before they close the channel; but one that goes on without them must not stop the queue.
+     * How long the successor of a cancelled single active consumer waits for that consumer's unsettled deliveries.
+     * Clients usually cancel their consumers just before they close the channel, but one that keeps the channel open
+     * must not stop the queue.
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
 
@@ -20,17 +21,20 @@ public final class Consumers {
 
     private final Dispatcher dispatcher;
 
-    /** In the order in which they came. */
+    /** All consumers, in the order in which they subscribed. */
     private final Set<QueueConsumer> all = new LinkedHashSet<>(0);
 
     /**
-     * Consumers that have left while they held messages which come back: surely if their channel has closed, probably
-     * if it was the single active one. Deliveries wait for these messages, so that later ones do not overtake them. An
-     * elastic queue does not need this: its buckets have holders.
+     * Removed consumers whose unsettled deliveries will be requeued: certainly if the channel has closed, and probably
+     * if it was the single active consumer. Deliveries pause until then, so that later messages do not overtake these.
+     * An elastic queue does not need this, because its buckets have holders.
      */
     private final List<Awaited> awaited = new ArrayList<>();
 
-    /** Those whose credit goes back once they have what is ready. */
+    /**
+     * The consumers with an AMQP 1.0 drain request. Their unused credit is returned once they have received all ready
+     * messages.
+     */
     private final List<QueueConsumer> draining = new ArrayList<>();
 
     private boolean isPaused;
@@ -42,7 +46,10 @@ public final class Consumers {
         this.dispatcher = dispatcher;
     }
 
-    /** Whether a consumer can be taken on: not if one has the queue for itself, or wants it and cannot have it. */
+    /**
+     * Whether a consumer may be added. It may not if an exclusive consumer exists, or if it asks for exclusive use and
+     * cannot have it.
+     */
     public boolean mayJoin(QueueConsumer consumer) {
         return singleActive ? !consumer.exclusive() : active() == null && (!consumer.exclusive() || all.isEmpty());
     }
@@ -55,10 +62,10 @@ public final class Consumers {
     }
 
     /**
-     * Parts with consumers of one channel; those that are not known here are left out.
+     * Removes consumers of one channel, ignoring any that are not this queue's.
      *
-     * @param closing whether the channel gives everything back that was delivered to them
-     * @return whether any was known
+     * @param closing whether the channel is closing, and so requeues all their unsettled deliveries
+     * @return whether any consumer was removed
      */
     public boolean remove(List<QueueConsumer> leaving, boolean closing, long nowMillis) {
         List<QueueConsumer> known = leaving.stream().filter(all::remove).toList();
@@ -72,7 +79,7 @@ public final class Consumers {
         return !known.isEmpty();
     }
 
-    /** Removes all consumers, whatever they hold. */
+    /** Removes all consumers, without waiting for their unsettled deliveries. */
     public List<QueueConsumer> removeAll() {
         List<QueueConsumer> leaving = new ArrayList<>(all);
         all.clear();
@@ -87,14 +94,17 @@ public final class Consumers {
         return isAwaiting() ? null : dispatcher.next(entry);
     }
 
-    /** What credit a consumer cannot use goes back with {@link #endWaits}. */
+    /** Starts an AMQP 1.0 drain. {@link #endWaits} returns the credit that the consumer cannot use. */
     public void drainCredit(QueueConsumer consumer) {
         if (!draining.contains(consumer)) {
             draining.add(consumer);
         }
     }
 
-    /** A consumer that could take a message which is being loaded waits for it. */
+    /**
+     * Ends the drains and returns their unused credit, except for consumers that could take a message which is being
+     * loaded.
+     */
     public void endWaits(Feed feed) {
         for (int i = draining.size() - 1; i >= 0; i--) {
             QueueConsumer consumer = draining.get(i);
@@ -114,12 +124,12 @@ public final class Consumers {
         return !awaited.isEmpty();
     }
 
-    /** Waits no longer for those who have kept their messages for too long. */
+    /** Stops waiting for cancelled consumers that have not settled their deliveries in time. */
     public void tick(long nowMillis) {
         awaited.removeIf(left -> left.untilMillis <= nowMillis);
     }
 
-    /** When {@link #tick} has something to do; {@link Long#MAX_VALUE}: never. */
+    /** The next time at which {@link #tick} has work, or {@link Long#MAX_VALUE}. */
     public long awaitedUntilMillis() {
         return isAwaiting()
                 ? awaited.stream().mapToLong(Awaited::untilMillis).min().getAsLong()
@@ -135,7 +145,7 @@ public final class Consumers {
         dispatcher.resume(consumer);
     }
 
-    /** While they are paused, no consumer gets a message. */
+    /** Stops or resumes deliveries to all consumers. */
     public void setPaused(boolean on) {
         isPaused = on;
         all.forEach(consumer -> consumer.setPaused(on));

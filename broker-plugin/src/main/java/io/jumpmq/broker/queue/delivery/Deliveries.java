@@ -112,7 +112,10 @@ public final class Deliveries implements Claimable {
         }
     }
 
-    /** Keeps an entry until it is settled, and returns the attempt. The consumer is null if it counts against no prefetch limit. */
+    /**
+     * Keeps an entry until it is settled, and returns the delivery's attempt number. The consumer is null if the
+     * delivery counts against no prefetch limit.
+     */
     private int hold(QueueEntry entry, @Nullable QueueConsumer consumer) {
         entry.attach(consumer);
         storage.countHeaders(entry);
@@ -187,7 +190,7 @@ public final class Deliveries implements Claimable {
         deliverAfter(delivery, entry, nowMillis);
     }
 
-    /** Delivers if settling has freed anything: a message, or only its bucket. */
+    /** Delivers more messages if the settlement has freed a prefetch slot or a bucket. */
     private void deliverAfter(Delivery settled, @Nullable QueueEntry entry, long nowMillis) {
         if (entry != null || Resumed.holdsBucketOnly(settled.attempt())) {
             deliverReady(nowMillis);
@@ -202,7 +205,7 @@ public final class Deliveries implements Claimable {
         }
     }
 
-    /** The messages are dead-lettered in the queue's order. */
+    /** Rejects deliveries. The messages are dead-lettered in the queue's order. */
     public void reject(List<Delivery> deliveries, long nowMillis) {
         for (Delivery delivery : deliveries.stream()
                 .sorted(Comparator.comparingLong(Delivery::position))
@@ -253,7 +256,10 @@ public final class Deliveries implements Claimable {
         return release(delivery, unacked.take(delivery.position(), delivery.attempt()));
     }
 
-    /** Frees what a settled delivery held. The entry is null if it was not outstanding. */
+    /**
+     * Frees the prefetch slot and the bucket of a settled delivery. The entry is null if the delivery was not
+     * outstanding.
+     */
     private @Nullable QueueEntry release(Delivery delivery, @Nullable QueueEntry entry) {
         if (entry == null) {
             feed.releaseBucket(delivery);

@@ -8,9 +8,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Bounds the memory of a queue's unsettled deliveries, in two steps that its node orders. First the queue releases their bodies, and
- * reads a body from the log again if its message returns. If the rest is still too much, it throttles its consumers. Neither is possible
- * unless the log can load. Reasons: {@code docs/decisions/0002-event-loops.md}.
+ * Bounds the memory of a queue's unsettled deliveries, in two steps that the node triggers. First the queue releases
+ * their bodies, and reads a body from the log again if its message is requeued. If that frees too little, it throttles
+ * its consumers. Neither is possible unless the log can load. Reasons: {@code docs/decisions/0002-event-loops.md}.
  */
 public final class DeliveryMemory {
     private final UnackedMessages unacked;
@@ -81,7 +81,7 @@ public final class DeliveryMemory {
         }
     }
 
-    /** A consumer has been given a message. */
+    /** Called after a delivery to this consumer. It throttles the consumer if throttling is on. */
     void delivered(QueueConsumer consumer) {
         recount(consumer);
         if (isThrottled && consumer.unacknowledged() > 0) {
@@ -90,7 +90,7 @@ public final class DeliveryMemory {
         }
     }
 
-    /** A consumer has settled a message. */
+    /** Called after a settlement. It lifts the consumer's throttle once the consumer has no unsettled delivery. */
     void settled(QueueConsumer consumer) {
         recount(consumer);
         if (isThrottled && consumer.unacknowledged() == 0) {
@@ -99,7 +99,7 @@ public final class DeliveryMemory {
         }
     }
 
-    /** A consumer's window has changed. */
+    /** Recounts a consumer's unwritten bytes after its output window has changed. */
     public void recount(QueueConsumer consumer) {
         unacked.addUnwritten(consumer.recountUnwritten());
     }

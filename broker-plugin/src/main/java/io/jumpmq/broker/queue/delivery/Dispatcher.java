@@ -18,7 +18,7 @@ public interface Dispatcher {
     /** The consumer got the message for which it was chosen. */
     void served(QueueConsumer consumer);
 
-    /** The consumer may be able to take messages again; null if a fetched message was settled. */
+    /** Notes that a consumer may have capacity again. The consumer is null if a message from a get was settled. */
     void resume(@Nullable QueueConsumer consumer);
 
     /** The only consumer that is served; null if all are. */

@@ -23,8 +23,9 @@ public interface Feed {
     void dropOverflow();
 
     /**
-     * Drops expired messages from the head; one behind another message waits until it gets there. Paged-out messages are not loaded
-     * for this while dead letters wait, because the log is read faster than these are written.
+     * Drops expired messages from the head. An expired message further back is dropped only when it reaches the head.
+     * Paged-out messages are not loaded for this while dead letters wait, because the log is read faster than dead
+     * letters are written.
      */
     void dropExpired(long nowMillis);
 
@@ -49,7 +50,7 @@ public interface Feed {
     /** Whether a load is in flight that a get waits for. */
     boolean isLoading();
 
-    /** Whether a load is in flight that brings a message for this consumer. */
+    /** Whether a load is in flight that reads a message for this consumer. */
     boolean isLoadingFor(QueueConsumer consumer);
 
     // Only an elastic queue needs the remaining methods, because its buckets have holders and its members outlast a
@@ -92,10 +93,10 @@ public interface Feed {
     /** Settles an attempt from {@link #holdBucket}. Ignores any other. */
     default void releaseBucket(Delivery delivery) {}
 
-    /** Continues from the table that an earlier leader has saved. */
+    /** Restores the assignment table that an earlier leader has saved. */
     default void restoreTable(byte[] table) {}
 
-    /** Saves the table now, because the queue stops. */
+    /** Saves the assignment table now, because the queue is stopping. */
     default void saveTable() {}
 
     /** The queue was deleted or abandoned. */

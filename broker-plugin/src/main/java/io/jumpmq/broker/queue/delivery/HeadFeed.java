@@ -123,7 +123,7 @@ public final class HeadFeed implements Feed {
         readAhead(false);
         if (ready.lagBytes() > HEAD_BYTES && isOnlyGrowing() && isAllStored()) {
             ready.pageOutTail(
-                    HEAD_BYTES); // Keeping more in memory would only lengthen the collector's pauses for all queues.
+                    HEAD_BYTES); // More in memory would only lengthen GC pauses for all queues.
         }
     }
 

@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 public final class SingleActiveDispatcher implements Dispatcher {
     private final boolean allowsTakeover;
 
-    /** By priority, and then in the order in which they came. */
+    /** All consumers, by priority and then in the order in which they subscribed. */
     private final RoundRobin all = new RoundRobin();
 
     private @Nullable QueueConsumer active;
 
     /**
-     * A consumer that outranks the active one, and takes over when that has settled everything. So two never work at
-     * once, and order holds.
+     * A consumer of higher priority than the active one, which takes over once the active one has settled everything.
+     * So two consumers never work at once, and order is preserved.
      */
     private @Nullable QueueConsumer challenger;
 
@@ -39,7 +39,10 @@ public final class SingleActiveDispatcher implements Dispatcher {
         choose();
     }
 
-    /** The best consumer is the first of those with the highest priority. */
+    /**
+     * Chooses the active consumer if there is none, and the challenger. The best candidate is the oldest consumer of
+     * the highest priority.
+     */
     private void choose() {
         QueueConsumer best = all.first();
         QueueConsumer current = active == null ? best : active;

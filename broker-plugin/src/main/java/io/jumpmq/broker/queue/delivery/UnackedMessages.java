@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue's unsettled deliveries, by position and attempt. It is an open-addressing hash table, so a lookup takes
- * constant time and an entry needs no extra object.
+ * A queue's unsettled deliveries, by position and attempt number. The attempt number tells deliveries of the same
+ * message apart. This is an open-addressing hash table, so a lookup takes constant time and an entry needs no extra
+ * object.
  */
 public final class UnackedMessages {
     private static final int MIN_PLACES = 8;
@@ -104,7 +105,7 @@ public final class UnackedMessages {
         return attempts[at] == attempt ? entries[at] : null;
     }
 
-    /** The attempt in which the message at a position was handed out; 0 if it is not there. */
+    /** The attempt number of the unsettled delivery at a position; 0 if there is none. */
     public int attemptAt(long position) {
         int at = find(position);
         return entries[at] == null ? 0 : attempts[at];
@@ -136,7 +137,7 @@ public final class UnackedMessages {
         return at;
     }
 
-    /** In no order. */
+    /** All entries, in no particular order. */
     public Stream<QueueEntry> entries() {
         return Arrays.stream(entries).filter(Objects::nonNull);
     }
@@ -148,7 +149,7 @@ public final class UnackedMessages {
                 .toList();
     }
 
-    /** Has no effect if the delivery is settled. */
+    /** Records the holder of a delivery. It has no effect if the delivery is settled. */
     void assign(Delivery delivery, DeliveryHolder holder) {
         if (get(delivery.position(), delivery.attempt()) != null) {
             holders[find(delivery.position())] = holder;

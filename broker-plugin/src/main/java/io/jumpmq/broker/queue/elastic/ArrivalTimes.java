@@ -23,7 +23,7 @@ public final class ArrivalTimes {
         }
     }
 
-    /** A message arrives. Positions must ascend. */
+    /** Records a message's arrival. Positions must ascend. */
     public void note(long position, long nowMillis) {
         if (nowMillis >= nextMillis) {
             nextMillis = nowMillis + STEP_MILLIS;

@@ -32,7 +32,10 @@ final class AssignmentHeaders {
         }
     }
 
-    /** The delivery as its consumer gets it. The queue's own message stays as it is. */
+    /**
+     * Returns the delivery with the headers added, if its consumer asked for them. The queue's own message is not
+     * changed.
+     */
     Delivery addTo(Delivery delivery, @Nullable QueueConsumer consumer) {
         int bucket = delivery.bucket();
         wentTo(bucket, consumer);

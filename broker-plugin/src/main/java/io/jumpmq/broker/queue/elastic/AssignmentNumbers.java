@@ -12,7 +12,10 @@ final class AssignmentNumbers {
     /** This many numbers are reserved at once. The next block is reserved when half of them are left. */
     private static final long BLOCK = 1 << 20;
 
-    /** The clock is a floor for a queue that was declared again or restored. Numbers stay exact in JavaScript. */
+    /**
+     * The first number is at least the time multiplied by this, so that numbers also rise after a queue is redeclared
+     * or restored. The factor is small enough for the numbers to stay exact in JavaScript.
+     */
     private static final long NUMBERS_PER_MILLI = 1_000;
 
     private final QueueStorage storage;

@@ -5,7 +5,7 @@ final class BucketDemand {
     /** The estimate of the cost starts as if this many messages had the average cost. */
     private static final float PRIOR_MESSAGES = 2;
 
-    /** A longer time is more likely a pause of the consumer than the cost of the message. */
+    /** The cap on one message's relative cost. A longer time is more likely a pause of the consumer. */
     private static final float MAX_COST = 50;
 
     /** The sums of the costs are halved after this many messages. */
@@ -16,10 +16,13 @@ final class BucketDemand {
     private float timed;
     private int completed;
 
-    /** Its ready and unsettled messages when the last round ended. */
+    /** The number of its ready and unsettled messages when the last round of the {@link LagMeter} ended. */
     private int pending;
 
-    /** Whether its messages wait for a reason that another member would not change. Set anew in each round. */
+    /**
+     * Whether its messages wait for a reason that moving the bucket to another member would not fix. Each round sets it
+     * anew.
+     */
     boolean isStuck;
 
     /** Counts a message that a consumer has finished. */
@@ -37,7 +40,8 @@ final class BucketDemand {
     }
 
     /**
-     * Infers the arrivals from what was completed and what is left, so the messages of parked keys do not count.
+     * Ends a round and updates the arrival rate. Arrivals are inferred from the completed and the remaining messages,
+     * so the messages of parked keys are not counted.
      *
      * @param weight the weight of this round in the average rate
      * @return whether the bucket had work in this round

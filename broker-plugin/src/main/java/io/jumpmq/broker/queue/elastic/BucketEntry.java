@@ -16,7 +16,7 @@ final class BucketEntry extends QueueEntry {
     /** While it is unsettled: whether its bucket's holder has it. */
     boolean isWithHolder;
 
-    /** While it is unsettled: the low bits of the time of its delivery. More would make the entry larger. */
+    /** While it is unsettled: the lower 32 bits of the time of its delivery. A long would make the entry larger. */
     int deliveredMillis;
 
     BucketEntry(Message message, long position, long expiresAtMillis, @Nullable Stamp stamp, int bucket) {

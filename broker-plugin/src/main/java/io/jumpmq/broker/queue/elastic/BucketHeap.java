@@ -3,7 +3,9 @@ package io.jumpmq.broker.queue.elastic;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
-/** Buckets ordered by a position, or by their rank. Adding, moving and removing any bucket cost O(log n). */
+/**
+ * A min-heap of buckets, ordered by a position or by their rank. Adding, moving and removing any bucket cost O(log n).
+ */
 public final class BucketHeap {
     /** Stands for no bucket. */
     public static final int NONE = -1;
@@ -100,7 +102,7 @@ public final class BucketHeap {
         }
     }
 
-    /** {@link #NONE} if the bucket is not here. */
+    /** The bucket's index in the heap; {@link #NONE} if it is not in this heap. */
     private int slotOf(int bucket) {
         int slot = slots.get(bucket);
         return slot < size && buckets[slot] == bucket ? slot : NONE;

@@ -7,13 +7,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bucket of an elastic queue: its ready messages, and its unsettled deliveries. It delivers the oldest message of
- * its shared line and of the lines of its resumed keys.
+ * One bucket of an elastic queue: its ready messages, and its unsettled deliveries. Messages wait in a line that all
+ * its keys share, and those of a parked key move to a {@link KeyLine}. The bucket delivers the oldest message among the
+ * shared line and the lines of keys that are no longer parked.
  */
 final class BucketLine {
     final int number;
 
-    /** Every message enters here. */
+    /** The line that all keys share. Every message enters the bucket here. */
     final MessageLine shared = new MessageLine(this);
 
     final BucketDemand demand = new BucketDemand();
@@ -24,9 +25,10 @@ final class BucketLine {
     /** Null unless one of its keys has a line of its own. */
     @Nullable KeyLines keys;
 
-    // The next three are here so that a message of a healthy key seldom touches other objects.
+    // The next three fields are not in KeyLines, so that a message whose key is not parked seldom touches other
+    // objects.
 
-    /** Has the bit {@code 1L << hash} of each parked key, and perhaps others. */
+    /** A filter for parked keys: the bit {@code 1L << hash} is set for each of them. Other bits may be set too. */
     long parkedBits;
 
     /** The position of the last message whose key was found not to be parked. */
@@ -40,7 +42,7 @@ final class BucketLine {
     /** The part of {@link #count} that is included in its owner's counts. */
     int counted;
 
-    // See BucketRanks.
+    // The order in which its owner serves it; see {@link BucketRanks}.
     long rank;
     long rankedHead = PositionLine.NONE;
 
@@ -58,7 +60,10 @@ final class BucketLine {
     /** When its owner began to wait for the holder to settle. */
     long waitingSinceMillis = QueueEntry.NEVER;
 
-    /** Until then, the {@link LagBalancer} does not move it to a member that has no room for it. */
+    /**
+     * Until this time, the {@link LagBalancer} does not move the bucket again to a member that lacks the capacity for
+     * it.
+     */
     long pinnedUntilMillis = Long.MIN_VALUE;
 
     /** Its owner's heap that it is in, while it is deliverable. */
@@ -92,7 +97,9 @@ final class BucketLine {
         return front().headPosition();
     }
 
-    /** Whether it delivers nothing, because of an unreadable message or a blocking key. */
+    /**
+     * Whether the bucket delivers nothing, because of an unreadable message or a parked key without a line of its own.
+     */
     boolean isStopped() {
         MessageLine front = front();
         return blockingKeys > 0 || front.headPosition() == front.stopsAt;

@@ -15,8 +15,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the paged-out messages of an elastic queue that are loaded next. One load is in flight at most. It serves all that asked
- * since the last one: members with capacity, a get, and the dropping of the oldest messages.
+ * Chooses the paged-out messages of an elastic queue that are loaded next. At most one load is in flight. It serves all
+ * requests since the previous load: from members with capacity, from a get, and for dropping the oldest messages.
  */
 final class BucketLoads {
     /** The most that a load reads for all members. */
@@ -27,7 +27,7 @@ final class BucketLoads {
         final long number;
         final List<MessageLine> lines = new ArrayList<>();
 
-        /** By index into {@link #positions}, the line. */
+        /** The line of each element of {@link #positions}. */
         final List<MessageLine> lineAt = new ArrayList<>();
 
         /** The members that it serves, each with the index of its first position. */
@@ -82,10 +82,16 @@ final class BucketLoads {
 
     private boolean wantsOldest;
 
-    /** Whether the get or the dropping may keep what it is given in memory, and so has to wait for memory. */
+    /**
+     * Whether the messages loaded for a get or for dropping may pile up in memory. If so, the load must wait for a
+     * memory reservation.
+     */
     private boolean accumulates = true;
 
-    /** How many messages were fetched or dropped since the last load for that. The next one reads twice as many. */
+    /**
+     * How many messages were fetched or dropped since the last load for a get or a drop. The next such load reads twice
+     * as many.
+     */
     private int oldestTaken;
 
     private @Nullable Load load;
@@ -109,7 +115,10 @@ final class BucketLoads {
 
     // Requests for loads. Nothing is loaded before start().
 
-    /** A member has capacity, or has just taken a message. Loads for it if its oldest messages are paged out, or few are in memory. */
+    /**
+     * Requests a load for a member if its oldest messages are paged out, or few are in memory. It is called when the
+     * member has capacity, or has just taken a message.
+     */
     void supply(ElasticMember member) {
         if (member.pagedOut.firstPosition() < member.inMemory.firstPosition()
                 || (!member.pagedOut.isEmpty()
@@ -128,7 +137,7 @@ final class BucketLoads {
         fetched = line;
     }
 
-    /** A message was fetched or dropped. */
+    /** Counts a message that was fetched or dropped. */
     void tookOldest() {
         oldestTaken = Math.min(oldestTaken + 1, Pager.MAX_LOAD_MESSAGES);
     }
@@ -145,9 +154,9 @@ final class BucketLoads {
     }
 
     /**
-     * Loads what was asked for, as far as memory can be reserved. No load may be in flight.
+     * Loads the requested messages, as far as memory can be reserved. No load may be in flight.
      *
-     * @param heldBytes what the queue holds and cannot page out
+     * @param heldBytes the memory that the queue cannot page out
      */
     void start(long heldBytes) {
         Load next = new Load(loadCount++);
@@ -193,7 +202,10 @@ final class BucketLoads {
         oldestTaken = 0;
     }
 
-    /** Each of a member's lines gets an equal part of its share, the oldest line first. */
+    /**
+     * Adds the waiting members' messages to a load. Each of a member's lines gets an equal part of its share, the
+     * oldest line first.
+     */
     private void addMembers(Load next, int share, long end) {
         for (Iterator<ElasticMember> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
             ElasticMember member = members.next();
@@ -227,7 +239,7 @@ final class BucketLoads {
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
             buckets.wake(start.getKey());
             if (start.getValue() >= reached) {
-                waiting.add(start.getKey()); // This member got no message, so it precedes those that did.
+                waiting.add(start.getKey()); // This member got no message, so it goes first in the next load.
             }
         }
     }

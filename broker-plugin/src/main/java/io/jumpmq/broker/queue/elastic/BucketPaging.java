@@ -23,7 +23,7 @@ final class BucketPaging {
         long kept;
     }
 
-    /** Those that will leave first come first. */
+    /** Sorts the messages that will be delivered soonest to the front. */
     private static final Comparator<Resident> BY_URGENCY =
             Comparator.comparingInt(Resident::depth).thenComparingLong(resident -> resident.entry.position());
 
@@ -37,7 +37,7 @@ final class BucketPaging {
     /** No paged-out message expires before this. */
     private long earliestExpiryMillis = QueueEntry.NEVER;
 
-    // The last message that was the queue's oldest when it was paged out.
+    // The position of the last message that was the queue's oldest when it was paged out.
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
@@ -62,7 +62,7 @@ final class BucketPaging {
         residentBytes += entry.footprint();
     }
 
-    /** Takes a message from the shared line. Only a parked key's first message stays in memory. */
+    /** Adds a message from the shared line to a parked key's line. Only the key's first message stays in memory. */
     void park(KeyLine line, BucketEntry entry) {
         if (entry.redelivered()) {
             line.seen = Math.max(line.seen, entry.position());
@@ -74,7 +74,7 @@ final class BucketPaging {
         }
     }
 
-    /** A message that was in memory has left its line. */
+    /** Subtracts a message that has left its line from the bytes in memory. */
     void release(BucketEntry entry) {
         residentBytes -= entry.footprint();
     }
@@ -85,9 +85,9 @@ final class BucketPaging {
     }
 
     /**
-     * The footprint that may stay in memory. The log's index of a stalled member's backlog leaves the node almost no
-     * memory to grant, and the other members would then be served from disk. So one byte for each paged-out message is
-     * always allowed.
+     * The footprint that may stay in memory: what the node has granted, but at least one byte for each paged-out
+     * message. The log's index of a stalled member's backlog can leave the node almost no memory to grant, and without
+     * this minimum the other members would be served from disk.
      */
     long keepBytes(long grantedBytes) {
         return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());
@@ -95,7 +95,10 @@ final class BucketPaging {
 
     // Paging out.
 
-    /** Halves what is in memory if that exceeds {@link #keepBytes}. Members share the rest equally, as far as they need it. */
+    /**
+     * If more than {@link #keepBytes} is in memory, pages out messages until half of that limit is left. Members share
+     * what is left equally, as far as they need it.
+     */
     void pageOut(long grantedBytes) {
         long keepBytes = keepBytes(grantedBytes);
         if (residentBytes <= keepBytes) {
@@ -175,8 +178,8 @@ final class BucketPaging {
         earliestExpiryMillis = UNKNOWN;
     }
 
-    // Returns a loaded message to its line, which the caller must then place. A message that is not paged out is
-    // ignored, because it was purged or claimed meanwhile.
+    // Returns a loaded message to its line. The caller must then call {@link Buckets#changed}. A message that is not
+    // paged out is ignored, because it was purged or claimed meanwhile.
 
     void pageIn(MessageLine line, LogListener.Stored stored) {
         if (!line.pagedOut.remove(stored.position())) {
@@ -191,7 +194,9 @@ final class BucketPaging {
         hold(line, entry);
     }
 
-    /** Takes the log's answer for one message. Without the message, its line stops there or goes on without it. */
+    /**
+     * Takes the log's answer for one message. If the message cannot be read, its line either stops there or skips it.
+     */
     void loaded(MessageLine line, Pager.Page page) {
         if (page.stored() != null) {
             pageIn(line, page.stored());
@@ -204,7 +209,7 @@ final class BucketPaging {
         }
     }
 
-    /** The lines have no messages any more. */
+    /** Resets the counts after all lines have been emptied. */
     void clear() {
         pager.clear();
         residentBytes = 0;

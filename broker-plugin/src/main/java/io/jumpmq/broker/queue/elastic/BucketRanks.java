@@ -14,7 +14,7 @@ final class BucketRanks {
         this.pool = pool;
     }
 
-    /** Ranks a bucket anew if it has another next message. */
+    /** Recomputes a bucket's rank if its next message has changed. */
     void update(BucketLine line, long head) {
         if (line.rankedHead != head) {
             line.rankedHead = head;
@@ -22,7 +22,7 @@ final class BucketRanks {
         }
     }
 
-    /** Ranks a bucket behind all that its owner could take. */
+    /** Ranks a bucket behind all other buckets from which its owner could take a message. */
     void last(BucketLine line, ElasticMember owner) {
         line.rank = Math.max(line.rank, Math.max(owner.lastRank(), pool.lastRank()) + 1);
         offset++;

@@ -19,7 +19,10 @@ public final class ConsumerReview {
      */
     private static final int SAMPLES = 5;
 
-    /** A consumer that turns over all its deliveries more often between two samples is not waiting for a batch. */
+    /**
+     * A consumer that settles all its deliveries more often than this between two samples is not waiting to fill a
+     * batch.
+     */
     private static final int MAX_ROUNDS = 4;
 
     private static final long REPORT_INTERVAL_MILLIS = 3_600_000;
@@ -93,7 +96,10 @@ public final class ConsumerReview {
         return found;
     }
 
-    /** Whether it could take more, and has settled nothing, or all its deliveries a few times, as after a timeout. */
+    /**
+     * Whether a consumer seems to wait for more messages before it acknowledges a batch. It has capacity, and since the
+     * last sample it has settled either nothing, or all its deliveries a few times, as after a timeout.
+     */
     private boolean mayAwaitBatch(QueueConsumer consumer) {
         int held = consumer.unacknowledged();
         int delivered = consumer.delivered() - deliveredBefore.getOrDefault(consumer, 0);

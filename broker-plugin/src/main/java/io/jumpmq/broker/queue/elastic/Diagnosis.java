@@ -17,10 +17,10 @@ final class Diagnosis {
     /** The needed consumers clear the backlog within this multiple of the lag tolerance. */
     private static final int DRAIN = 120;
 
-    /** A lag below this multiple of the tolerance may be chance. */
+    /** A lag below this multiple of the tolerance may be a random fluctuation, and is ignored. */
     private static final int LASTING = 3;
 
-    /** A key is to blame from this share of its member's capacity. */
+    /** A key is blamed for a member's lag if it needs at least this share of the member's capacity. */
     private static final double HOT = 0.5;
 
     /**
@@ -79,7 +79,10 @@ final class Diagnosis {
         return lag.isStalled || lag.millis > LASTING * round.toleranceMillis();
     }
 
-    /** Whether buckets wait for any member, or most members lag with more than a hot key. */
+    /**
+     * Whether the lag is widespread: buckets without an active owner lag, or most members lag for more reasons than one
+     * hot key.
+     */
     private boolean lagsWidely() {
         long count = lagging.stream()
                 .filter(lag -> !hot.containsKey(lag) || lag.isWidelyBehind)
@@ -87,7 +90,10 @@ final class Diagnosis {
         return lags(round.unowned()) || 2 * count > round.members().size();
     }
 
-    /** Whether most members without a hot key are behind too. The average rates show that only much later. */
+    /**
+     * Whether there are hot keys, and most members without one are behind too. The average rates would show that
+     * shortage only much later.
+     */
     private boolean hotKeysLeaveTooFewMembers() {
         int members = round.members().size();
         long behind = round.members().stream()
@@ -119,7 +125,7 @@ final class Diagnosis {
                 && (!lag.member.isSlow || (!lag.isWidelyBehind && ROUND_TRIPS * lag.capacity > round.capacity()));
     }
 
-    /** Whether the bucket would be too much, or nearly so, for a typical member. */
+    /** Whether the bucket's load alone would overload a typical member, or nearly so. */
     private boolean bringsTooMuch(BucketLine line, MemberLag lag) {
         double demand = demandOf(line);
         double others = lag.lines.stream().mapToDouble(this::demandOf).sum() - demand;
@@ -133,8 +139,8 @@ final class Diagnosis {
     }
 
     /**
-     * A bucket can keep only one consumer busy. Until a message has been completed, the answer is the current number of
-     * consumers.
+     * Estimates how many consumers the load needs. One bucket can keep only one consumer busy. Until a message has been
+     * completed, the answer is the current number of consumers.
      */
     private int neededConsumers() {
         double capacity = round.members().stream()

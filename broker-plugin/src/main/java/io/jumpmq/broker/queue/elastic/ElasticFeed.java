@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Reasons: {@code docs/decisions/0014-elastic-queue.md}.
  */
 public final class ElasticFeed implements Feed {
-    /** An unsettled delivery of an earlier leader whose message this one lacks. */
+    /** A hold on a bucket for an earlier leader's unsettled delivery, whose message this leader lacks. */
     private record Hold(BucketLine line, long position, boolean isWithHolder) {}
 
     private final BucketBacklog ready;
@@ -38,7 +38,7 @@ public final class ElasticFeed implements Feed {
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
 
-    /** By attempt. */
+    /** The holds, by attempt number. */
     private final Map<Integer, Hold> holds = new HashMap<>();
 
     private int lastHoldAttempt = Resumed.GONE;
@@ -78,7 +78,7 @@ public final class ElasticFeed implements Feed {
         return limits;
     }
 
-    // The methods that drop the queue's oldest message.
+    // Dropping the queue's oldest messages.
 
     @Override
     public void dropOverflow() {
@@ -109,7 +109,10 @@ public final class ElasticFeed implements Feed {
         deadLetters.die(ready.take(line), reason);
     }
 
-    /** The next expiry. It is in the past if only a load can tell, and never while no load can start. */
+    /**
+     * When the oldest message expires. Returns a past time if it must be loaded to find out, and {@link
+     * QueueEntry#NEVER} while no load can start.
+     */
     private long nextExpiryMillis() {
         MessageLine oldest = buckets.oldest();
         if (oldest == null || gate.holds(oldest.headPosition())) {
@@ -184,7 +187,7 @@ public final class ElasticFeed implements Feed {
         return head != null && head.expiresAtMillis() <= nowMillis;
     }
 
-    /** Any message that leaves may uncover one that its member can take. */
+    /** Runs a full delivery pass, because removing any message may expose one that its member can take. */
     @Override
     public void followUp(Deliveries deliveries, long nowMillis) {
         deliver(deliveries, nowMillis);
@@ -258,7 +261,10 @@ public final class ElasticFeed implements Feed {
         buckets.place(line);
     }
 
-    /** See {@link BucketLine#hold}. A claim also takes the bucket to another consumer. */
+    /**
+     * See {@link BucketLine#hold}. It also tells the assignment headers, because a claim can move the bucket to another
+     * consumer.
+     */
     private boolean hold(BucketLine line, @Nullable QueueConsumer consumer, long position) {
         if (members.headers != null) {
             members.headers.wentTo(line.number, consumer);
@@ -330,7 +336,7 @@ public final class ElasticFeed implements Feed {
         return hold != null && hold.position == delivery.position() ? holds.remove(delivery.attempt()) : null;
     }
 
-    // The table.
+    // The assignment table.
 
     @Override
     public void restoreTable(byte[] table) {

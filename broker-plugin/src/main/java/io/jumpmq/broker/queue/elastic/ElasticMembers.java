@@ -43,7 +43,7 @@ public final class ElasticMembers implements Dispatcher {
     private final Buckets buckets;
     private final Map<String, ElasticMember> byId = new HashMap<>();
 
-    /** The active consumers, which take turns at the pool. */
+    /** The rotation of active consumers for the buckets in {@link Buckets#pool}. */
     private final RoundRobin turns = new RoundRobin();
 
     /** The members that are present, the oldest first. Any thread may read it. */
@@ -198,7 +198,10 @@ public final class ElasticMembers implements Dispatcher {
         return consumer;
     }
 
-    /** The pool prefers the consumer with the fewest unsettled deliveries, and among those one that is not slow. */
+    /**
+     * A score for choosing the consumer of a pooled bucket; the lowest wins. It prefers the fewest unsettled
+     * deliveries, and then a member that is not slow.
+     */
     private static long burden(QueueConsumer consumer) {
         return 2L * consumer.unacknowledged() + (Objects.requireNonNull(ElasticMember.of(consumer)).isSlow ? 1 : 0);
     }
@@ -268,7 +271,7 @@ public final class ElasticMembers implements Dispatcher {
         return present;
     }
 
-    /** Null unless it is present. */
+    /** The member with this id; null unless it is present. */
     @Nullable ElasticMember find(String id) {
         return byId.get(id);
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class ElasticStatistics {
     private ElasticStatistics() {}
 
-    /** Any thread; the values may be a moment old. */
+    /** Returns the queue's statistics. Any thread may call it, and the values may be slightly stale. */
     public static ElasticFigures figures(BucketBacklog ready, boolean hasStuckKeys) {
         LongSummaryStatistics waiting = new LongSummaryStatistics();
         ready.buckets.forEach(line -> {

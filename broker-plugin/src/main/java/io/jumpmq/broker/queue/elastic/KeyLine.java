@@ -1,11 +1,14 @@
 package io.jumpmq.broker.queue.elastic;
 
-/** The messages that left their bucket's shared line while their key was parked. It lasts until they are delivered. */
+/**
+ * The messages that were moved out of their bucket's shared line while their key was parked. The line exists until they
+ * have all been delivered.
+ */
 final class KeyLine extends MessageLine {
     final long hash;
     boolean isParked;
 
-    // What ParkedKeys has registered of it.
+    // The head position and the count under which ParkedKeys has indexed this line.
     long indexedHead = PositionLine.NONE;
     int indexedCount;
 

@@ -18,12 +18,15 @@ public final class KeyLookup {
         this.ready = ready;
     }
 
-    /** Visits the ready messages in memory that may have a key. */
+    /** Visits the ready messages in memory that may belong to the key with this hash. */
     public void forEachHeld(long hash, Consumer<QueueEntry> visitor) {
         linesOf(hash).forEach(line -> line.forEachInMemory(visitor));
     }
 
-    /** The next paged-out message after a position that may have a key; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * The position of the next paged-out message that may belong to the key with this hash; {@link Long#MAX_VALUE} if
+     * there is none.
+     */
     public long nextPagedOut(long hash, long position) {
         return linesOf(hash)
                 .mapToLong(line -> line.pagedOut.after(position))
@@ -53,7 +56,9 @@ public final class KeyLookup {
         return counts;
     }
 
-    /** Counts the messages that {@link #countReady} leaves out, and that may have a key. */
+    /**
+     * Counts the paged-out messages that {@link #countReady} leaves out, and that may belong to the key with this hash.
+     */
     public int countUnread(long hash) {
         return ready.buckets.lineOfKey(hash).shared.pagedOut.size();
     }

@@ -14,25 +14,28 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds each published message's bucket, samples the keys, and notices when one bucket gets nearly all. */
+/** Finds each published message's bucket, samples the keys, and warns when one bucket gets nearly all messages. */
 public final class KeySpread {
-    /** The number of messages in one window of the vote. */
+    /** The number of messages in one window of the majority vote that detects such a bucket. */
     private static final int WINDOW = 1_000;
 
-    /** A bucket with nine tenths of the messages leads the others by this much. */
+    /** The lead in the vote that a bucket has if it gets nine tenths of the messages. */
     private static final int CROWDED_LEAD = WINDOW * 8 / 10;
 
     private static final long WARNING_INTERVAL_MILLIS = 3_600_000;
 
     private static final double HOT_SHARE = 0.01;
 
-    /** Enough to find a key with {@link #HOT_SHARE}; with more, a new hot key would show later. */
+    /** Enough samples to find a key with {@link #HOT_SHARE}. With more, a new hot key would take longer to appear. */
     private static final int HOT_KEY_SAMPLES = 4_096;
 
-    /** A bucket's share has changed if it differs by this part, beyond {@link #HOT_SHARE} and three standard errors. */
+    /**
+     * A bucket's share counts as changed if it differs by this fraction of itself, plus {@link #HOT_SHARE} and three
+     * standard errors.
+     */
     private static final double CHANGE = 0.25;
 
-    /** A key's bucket serves as its hash. */
+    /** The sample of keys. It records each key's bucket in place of its hash. */
     private HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
 
     /** The buckets' shares soon after the sample began; null until they are known. */
@@ -58,7 +61,7 @@ public final class KeySpread {
         this.events = events;
     }
 
-    /** Counts a message, and returns its bucket. An empty key is no key. */
+    /** Counts a message, and returns its bucket. An empty key counts as a missing key. */
     public int bucketOf(Message message, long nowMillis) {
         Object key = source.keyOf(message);
         withoutKey += key.equals("") ? 1 : 0;
@@ -90,7 +93,10 @@ public final class KeySpread {
         return Math.abs(now.share(bucket) - before.share(bucket)) > noise + CHANGE * before.share(bucket);
     }
 
-    /** The hottest first. A key's share is capped by its bucket's, which is exact and shows sooner that it fell. */
+    /**
+     * The hot keys, the hottest first. A key's share is capped by its bucket's share, which is exact and reflects a
+     * drop sooner.
+     */
     List<HotKey> hotKeys(Traffic traffic) {
         return sample.atLeast(HOT_SHARE).stream()
                 .map(hot -> {

@@ -12,15 +12,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rule of {@code x-balance=auto}, for one round. Lag decides whether a member gives or takes buckets, and its
- * <i>level</i> decides how many: the work that its buckets bring, divided by its capacity.
+ * Plans the bucket moves of {@code x-balance=auto} for one round. Lag decides whether a member gives or takes buckets,
+ * and its <i>level</i> decides how many: the work that arrives in its buckets, divided by its capacity.
  *
  * <ol>
- *   <li>A stalled member gives all its buckets to members that are not stalled.
- *   <li>A member that is behind gives buckets to members that keep up, the heaviest first, until it is at the target
- *       level. One that is near that level already is behind by chance, and gives nothing.
- *   <li>If its heavy buckets alone are too much for it, one goes to a member that can do better, which then makes room.
- *   <li>A member that has kept up for a while takes its own buckets back from members that are busier and no faster.
+ * <li>A stalled member gives all its buckets to members that are not stalled.
+ * <li>A member that is behind gives buckets to members that keep up, the heaviest first, until it is at the target
+ *     level. One that is near that level already is behind by chance, and gives nothing.
+ * <li>If its heavy buckets alone overload it, one goes to a member that can handle it better. That member then sheds
+ *     other buckets.
+ * <li>A member that has kept up for a while takes its own buckets back from members that are busier and no faster.
  * </ol>
  *
  * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
@@ -36,10 +37,13 @@ final class LagBalancer {
     /** A member takes buckets back until it has this share of the load of their owners. */
     private static final double RECLAIMED_LOAD = 0.85;
 
-    /** What a member that keeps up takes in one round even at the target level: a thread pool always seems to be there. */
+    /**
+     * The rise in level that a member which keeps up accepts in one round, even at the target level. A thread pool
+     * always seems to be at that level, so its spare capacity must be probed.
+     */
     private static final double PROBE = 0.05;
 
-    /** A bucket is heavy from this share of a typical member's capacity. */
+    /** A bucket is heavy if its load is at least this share of a typical member's capacity. */
     private static final double HEAVY = 0.1;
 
     /** A backlog raises a bucket's demand only to this share, so that the bucket still fits an idle member. */
@@ -62,7 +66,7 @@ final class LagBalancer {
     /** In one round, a member takes back at most an equal share of the buckets divided by this. */
     private static final int RECLAIM_ONE_IN = 100;
 
-    /** A member, with the moves of this round. */
+    /** A member's load, as it will be after the moves planned so far in this round. */
     private final class Plan {
         final MemberLag lag;
         final double weight;
@@ -131,7 +135,7 @@ final class LagBalancer {
                 .toList();
     }
 
-    /** The new owners, by bucket. The round must have measured this assignment. */
+    /** Returns the new owners, by bucket. The round must have been measured under this assignment. */
     static Map<Integer, String> moves(LagMeter.Round round, Assignment assignment, long nowMillis) {
         return round.capacity() == 0 ? Map.of() : new LagBalancer(round, assignment, nowMillis).plan();
     }
@@ -158,14 +162,18 @@ final class LagBalancer {
     }
 
     /**
-     * The capacity of a member that has just become slow is overestimated, so it gives as much as the others can spare.
-     * That does not apply if a message hangs in one of its threads, which only makes it seem slow.
+     * The level down to which a member gives buckets away. The capacity of a member that has just become slow is
+     * overestimated, so it gives down to the mean level. That does not apply if a message hangs in one of its threads,
+     * which only makes it seem slow.
      */
     private double targetOf(Plan giver) {
         return giver.lag.member.isSlow && !giver.lag.hasPassedDelivery ? Math.min(target, meanLevel) : target;
     }
 
-    /** Such a thread pool is behind only with keys that are too hot for one thread, and no move helps those. */
+    /**
+     * Whether the member is a thread pool with idle threads. Such a member lags only on keys that are too hot for one
+     * thread, and no move helps those.
+     */
     private boolean hasIdleThreads(Plan plan) {
         ElasticMember member = plan.lag.member;
         return member.pace.isConcurrent()
@@ -211,7 +219,8 @@ final class LagBalancer {
     }
 
     /**
-     * A key that is both hot and costly makes each owner seem slow. The interval keeps it from moving from member to
+     * Moves one heavy bucket away if the giver's heavy buckets alone overload it. The bucket is then pinned for a
+     * while: a key that is both hot and costly makes each owner seem slow, and would otherwise move from member to
      * member.
      */
     private void moveHeavyBucket(Plan giver, List<BucketLine> lines) {
@@ -248,8 +257,9 @@ final class LagBalancer {
     }
 
     /**
-     * The taker that has room for a bucket and is left with the lowest level, if that is below the giver's. A single bucket
-     * may be behind because of its round trips, which no move cures, so the queue risks no taker's lag for it.
+     * Chooses the member that has capacity for a bucket and ends up with the lowest level; null unless that level is
+     * below the giver's. If only one of the giver's buckets is behind, round trips may be the cause, which no move
+     * cures. Then no taker is loaded beyond the target level.
      */
     private @Nullable Plan takerOf(double demand, Plan giver) {
         double limit = giver.levelWith(-demand / 2);
@@ -286,7 +296,10 @@ final class LagBalancer {
         }
     }
 
-    /** A member without recent messages is tried with a few buckets. */
+    /**
+     * Whether a bucket may return to its original member. A member without recent messages has no known pace, so it
+     * gets a few buckets on trial.
+     */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         Pace own = home.lag.member.pace;
         return home.hasKeptUp(CALM_TO_RECLAIM)

@@ -7,8 +7,9 @@ import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.stream.Collectors;
 
 /**
- * Ends the rounds of the {@link LagMeter}, and acts on them. With {@link Balance#AUTO}, the queue's timer ends a round
- * each second while there are work and several members. Otherwise only the verdict needs them, and the periodic review ends them.
+ * Ends the rounds of the {@link LagMeter}, and then updates the verdict and moves buckets. With {@link Balance#AUTO},
+ * the queue's timer ends a round each second while there are messages and several members. Otherwise only the verdict
+ * needs rounds, and the periodic review ends them.
  */
 public final class LagControl {
     final LagMeter meter;
@@ -25,12 +26,12 @@ public final class LagControl {
         return verdict;
     }
 
-    /** When {@link #balance} has something to do. */
+    /** The next time at which {@link #balance} has work. */
     long nextDeadline(UnackedMessages unacked) {
         return mayMove() ? meter.roundEndMillis(unacked) : QueueEntry.NEVER;
     }
 
-    /** Moves buckets if a round is due. The members must have been reviewed. */
+    /** Moves buckets if a round is due. {@link ElasticMembers#review} must have been called first. */
     void balance(UnackedMessages unacked, long nowMillis) {
         if (nextDeadline(unacked) <= nowMillis) {
             LagMeter.Round round = endRound(unacked, nowMillis);

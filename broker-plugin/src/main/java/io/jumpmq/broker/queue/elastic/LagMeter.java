@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures, in rounds, how far each member of an elastic queue is behind, what it can do and what its buckets ask of it.
- * A round costs O(buckets + unsettled deliveries).
+ * Measures, in rounds, how far each member of an elastic queue is behind, its capacity, and the load of its buckets. A
+ * round costs O(buckets + unsettled deliveries).
  *
  * <p>A member is <i>behind</i> if its lag exceeds the <i>tolerance</i>: one second, or more if messages take long. All
  * other periods are multiples of the tolerance, so the rules hold for work of milliseconds and of minutes.
@@ -21,10 +21,15 @@ final class LagMeter {
 
     private static final long MIN_TOLERANCE_MILLIS = 1_000;
 
-    /** A member that keeps up seldom has this many messages waiting. */
+    /**
+     * The tolerance is at least the time for this many messages. A member that keeps up seldom has that many waiting.
+     */
     private static final int TOLERATED_MESSAGES = 25;
 
-    /** For thread pools, whose messages take far longer than the time between two acknowledgements. */
+    /**
+     * The tolerance is at least this multiple of the shortest processing time. This matters for thread pools, whose
+     * messages take far longer than the time between two acknowledgements.
+     */
     private static final int TOLERATED_LATENCIES = 3;
 
     private static final double SHORTEST_LATENCY_WINDOW_MILLIS = 300_000;
@@ -45,10 +50,10 @@ final class LagMeter {
     /**
      * The result of a round.
      *
-     * @param members those that have a consumer
-     * @param unowned the buckets that wait for none of these
-     * @param capacity that of the median member; 0 until a message was completed
-     * @param bucketsWithWork the buckets that had messages of keys that are not parked
+     * @param members the members that have a consumer
+     * @param unowned the lag of the buckets that none of these members owns
+     * @param capacity the capacity of the median member; 0 until a message was completed
+     * @param bucketsWithWork the number of buckets that had messages of keys that are not parked
      */
     record Round(
             List<MemberLag> members, MemberLag unowned, long toleranceMillis, double capacity, int bucketsWithWork) {}
@@ -88,7 +93,7 @@ final class LagMeter {
         }
     }
 
-    /** A message has left without an acknowledgement. */
+    /** Counts a delivery that needs no acknowledgement. */
     void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
         BucketDemand demand = buckets.line(entry.bucket()).demand;
         demand.completed();
@@ -136,7 +141,7 @@ final class LagMeter {
         return new Round(all, unowned, toleranceMillis, capacity, bucketsWithWork);
     }
 
-    /** A message that comes back once may only have lost its consumer. */
+    /** Whether a message was returned more than once. A single return may only mean that its consumer disconnected. */
     private static boolean hasFailed(QueueEntry entry) {
         return Math.max(entry.acquiredCount(), entry.deliveryCount()) > 1;
     }
@@ -166,14 +171,14 @@ final class LagMeter {
         }
     }
 
-    /** Returns how many buckets had work. */
+    /** Ends the round for each bucket, and adds its load and lag to its owner. Returns how many buckets had work. */
     private int examineLines(Map<ElasticMember, MemberLag> lags, MemberLag unowned, long millis, double weight) {
         int[] withWork = {0};
         buckets.forEach(line -> {
             withWork[0] += line.demand.endRound(line.count() + line.unsettled(), millis, weight) ? 1 : 0;
             MemberLag owner = lags.getOrDefault(buckets.ownerOf(line), unowned);
             MemberLag holder = lags.get(ElasticMember.of(line.holder()));
-            // A bucket that waits for a stalled holder brings its new owner no work yet.
+            // A bucket that waits for a stalled holder does not yet add to its new owner's load.
             line.demand.isStuck |= holder != null && holder != owner && isStalled(holder);
             if (!line.demand.isStuck) {
                 owner.lines.add(line);
@@ -235,7 +240,10 @@ final class LagMeter {
         }
     }
 
-    /** Until a message was completed, nothing shows how long one may take. */
+    /**
+     * Whether a member has owed an acknowledgement for too long. No member is stalled before the queue's first message
+     * is completed, because the normal processing time is unknown until then.
+     */
     private boolean isStalled(MemberLag lag) {
         return capacity > 0 && lag.member.pace.silentMillis() >= STALL * toleranceMillis;
     }

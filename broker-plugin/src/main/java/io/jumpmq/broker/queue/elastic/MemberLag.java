@@ -14,7 +14,7 @@ final class MemberLag {
     /** The age of the oldest message that waits for it, in the queue or in its prefetch. */
     long millis;
 
-    /** Work per second; that of a typical member while its own is unknown. */
+    /** The work that it can do per second, or a typical member's capacity while its own is unknown. */
     double capacity;
 
     /** The work that arrives per second in its buckets. */

@@ -15,7 +15,7 @@ public final class MessageKeys {
         this.isByGroup = ElasticSettings.GROUP_ID.equals(settings.hashProperty());
     }
 
-    /** The empty text if the message has no key. */
+    /** A message's key; the empty string if it has none. */
     Object keyOf(Message message) {
         Object key = isByGroup ? message.header().groupId() : source.keyOf(message);
         return key == null || (key instanceof byte[] bytes && bytes.length == 0) ? "" : key;

@@ -36,7 +36,7 @@ sealed class MessageLine permits KeyLine {
         return inMemory + pagedOut.size();
     }
 
-    /** {@link PositionLine#NONE} if the line is empty. */
+    /** The position of the oldest message; {@link PositionLine#NONE} if the line is empty. */
     long headPosition() {
         return first == null ? pagedOut.first() : Math.min(first.position(), pagedOut.first());
     }

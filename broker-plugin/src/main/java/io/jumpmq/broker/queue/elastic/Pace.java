@@ -11,7 +11,10 @@ final class Pace {
     /** With less recent work than this, the pace is unknown. */
     private static final double MIN_WORK = 0.5;
 
-    /** A member works on several messages at once if it acknowledges this share of them out of order. */
+    /**
+     * A member is taken to process several messages at once if it acknowledges more than this share of them out of
+     * order.
+     */
     private static final double CONCURRENT = 0.05;
 
     private long acknowledgedMillis = Long.MIN_VALUE;
@@ -87,7 +90,10 @@ final class Pace {
         roundLatencyMillis = 0;
     }
 
-    /** The member is stalled. What it holds now will not count against its latency, so that it can get its share back. */
+    /**
+     * Records that the member is stalled. The deliveries that it holds now will not count towards its latency, so that
+     * it can get its buckets back later.
+     */
     void stalled(long nowMillis) {
         stalledMillis = nowMillis;
     }

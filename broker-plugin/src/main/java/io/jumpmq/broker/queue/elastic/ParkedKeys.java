@@ -24,7 +24,10 @@ final class ParkedKeys {
     private final MessageKeys keys;
     private final BiConsumer<KeyLine, BucketEntry> mover;
 
-    /** The hashes of the keys beyond the limit, with their buckets, the earliest first. */
+    /**
+     * The hashes of the keys that were parked beyond {@link KeyOperations#MAX_PARKED_KEYS}, the earliest first. Each
+     * maps to the bucket that it blocks.
+     */
     private final Map<Long, BucketLine> blocking = new LinkedHashMap<>();
 
     private int count;
@@ -41,7 +44,10 @@ final class ParkedKeys {
         return new Backlog.Parked(count, messages, blockedBuckets);
     }
 
-    /** Parks a key that is not parked. Beyond the limit, it blocks its bucket. */
+    /**
+     * Parks a key that is not parked yet. Beyond the limit on parked keys, the key gets no line and blocks its whole
+     * bucket.
+     */
     void park(BucketLine bucket, long hash) {
         if (count == KeyOperations.MAX_PARKED_KEYS) {
             blocking.put(hash, bucket);
@@ -56,7 +62,10 @@ final class ParkedKeys {
         index(lines.byHash.computeIfAbsent(hash, unused -> new KeyLine(bucket, hash)), true);
     }
 
-    /** Resumes a parked key. If a blocking key gets the free line, it returns that key's bucket. */
+    /**
+     * Resumes a parked key. If that lets a blocking key get a line of its own, returns the blocking key's bucket;
+     * otherwise null.
+     */
     @Nullable BucketLine unpark(BucketLine bucket, long hash) {
         if (blocking.containsKey(hash)) {
             unblock(hash);
@@ -106,7 +115,10 @@ final class ParkedKeys {
         }
     }
 
-    /** A line has gained or lost messages. One that has ended is ignored: a load may outlast it. */
+    /**
+     * Reindexes a line that has gained or lost messages. A line that was already discarded is ignored, since a load may
+     * finish after that.
+     */
     void changed(KeyLine line) {
         if (line.bucket.lineOf(line.hash) == line) {
             index(line, line.isParked);

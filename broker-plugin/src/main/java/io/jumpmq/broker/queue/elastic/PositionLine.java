@@ -35,7 +35,7 @@ public final class PositionLine {
             this.next = next;
         }
 
-        /** Returns false if the chunk is full. */
+        /** Appends a position. Returns false if the chunk is full. */
         boolean append(long position) {
             if (end + MAX_GAP_BYTES > gaps.length) {
                 if (gaps.length == CHUNK_BYTES) {
@@ -126,7 +126,7 @@ public final class PositionLine {
         }
     }
 
-    /** Returns whether the line had the position. */
+    /** Removes a position, and returns whether it was present. */
     public boolean remove(long position) {
         Chunk chunk = chunkOf(position);
         if (chunk == null || position > chunk.last) {
@@ -166,7 +166,7 @@ public final class PositionLine {
         return found;
     }
 
-    /** Returns the chunk that took the position: this one, or a new one behind it. */
+    /** Appends a position, and returns the chunk that holds it: the given one, or a new one behind it. */
     private Chunk append(Chunk chunk, long position) {
         if (chunk.append(position)) {
             return chunk;

@@ -44,10 +44,10 @@ public final class Roster {
     /** The {@linkplain Weights scale} of the assignment's weights. */
     private int scale;
 
-    /** The traffic that the next review balances. */
+    /** The measured traffic by which the next review rebalances the buckets; null if there is none. */
     private @Nullable Traffic unbalanced;
 
-    /** The new owners that the next review gives buckets. */
+    /** The new owners by bucket, which the next review applies. */
     private Map<Integer, String> moves = Map.of();
 
     private Set<String> stalled = Set.of();
@@ -74,7 +74,10 @@ public final class Roster {
         return assignment;
     }
 
-    /** Continues from an earlier leader's table. Its members keep their buckets if they connect before the first review. */
+    /**
+     * Restores an earlier leader's assignment table. Its members keep their buckets if they connect before the first
+     * review.
+     */
     public void restore(byte[] table) {
         try {
             Assignment restored = Assignment.decode(table);
@@ -83,7 +86,7 @@ public final class Roster {
                 reviewAtMillis = NOW;
             }
         } catch (RingFormatException e) {
-            // An unreadable table is ignored. Order does not depend on it, and keys only get other members.
+            // An unreadable table is ignored. Ordering does not depend on it; keys may only move to other members.
         }
     }
 
@@ -96,7 +99,7 @@ public final class Roster {
         return settings.balance();
     }
 
-    /** A round of traffic has ended. */
+    /** Schedules a rebalance with the traffic of a finished round, if the queue balances by load. */
     void measured(Traffic traffic) {
         if (balance() == Balance.LOAD) {
             unbalanced = traffic;
@@ -186,7 +189,10 @@ public final class Roster {
         }
     }
 
-    /** A member in its grace period neither gives nor takes buckets. */
+    /**
+     * Applies the queue's balancing mode to an assignment. A member in its grace period neither gives nor takes
+     * buckets.
+     */
     private Assignment balanced(Assignment edited) {
         return switch (balance()) {
             case KEYS, FREE -> edited.withoutOverrides();
@@ -195,7 +201,7 @@ public final class Roster {
         };
     }
 
-    /** Passes on the buckets that a change of the members would give to a stalled one. */
+    /** Redirects to other members the buckets that a membership change would give to a stalled member. */
     private Assignment avoidingStalled(Assignment edited) {
         List<String> others =
                 connected.keySet().stream().filter(id -> !stalled.contains(id)).toList();

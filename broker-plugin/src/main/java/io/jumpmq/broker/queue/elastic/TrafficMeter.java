@@ -9,7 +9,10 @@ final class TrafficMeter {
     private final BucketInts arrivals;
     private final Consumer<Traffic> rounds;
 
-    /** Null until the first round ends, which saves an unused queue the memory. */
+    /**
+     * The estimate from the completed rounds. It is null until the first round ends, which saves memory in unused
+     * queues.
+     */
     private @Nullable Traffic completed;
 
     private long messages;

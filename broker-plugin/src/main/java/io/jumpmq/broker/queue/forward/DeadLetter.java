@@ -204,8 +204,8 @@ public final class DeadLetter {
     }
 
     /**
-     * Merges earlier deaths as RabbitMQ does. Entries with the same queue and reason become the first of them, and one
-     * without a count gets their number. Only clients write such entries.
+     * Merges earlier deaths as RabbitMQ does. Of several entries with the same queue and reason, only the first is
+     * kept. If it has no count, it gets the number of those entries. Only clients write such entries.
      */
     private static List<Object> folded(List<FieldTable.Item> former) {
         Map<List<@Nullable String>, Integer> times = new HashMap<>();
@@ -229,7 +229,7 @@ public final class DeadLetter {
         return deaths;
     }
 
-    /** Deaths of one kind are counted together. */
+    /** A death's queue and reason. Deaths for which both are equal are counted together. */
     private static List<@Nullable String> kind(FieldTable death) {
         return Arrays.asList(death.text(QUEUE), death.text(REASON));
     }

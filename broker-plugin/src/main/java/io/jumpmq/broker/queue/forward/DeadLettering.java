@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * Otherwise it leaves the counts when it is sent, and returns to them if it has to wait for its target.
  */
 public final class DeadLettering {
-    /** The limit for {@code at-least-once}, which is the same as in RabbitMQ. */
+    /** The most dead letters in flight under {@code at-least-once}, which is the same as in RabbitMQ. */
     public static final int MAX_IN_FLIGHT = 32;
 
     /** The memory that the log's index needs in addition for a dead message. */
@@ -36,7 +36,9 @@ public final class DeadLettering {
     private final Forwarding forwarding;
     private final Consumer<QueueEntry> onDeath;
 
-    /** The dead letters that wait for credit, and those that still count while they are forwarded. */
+    /**
+     * The totals of the dead letters that wait for credit, and of those in flight that are still in the queue's counts.
+     */
     private final Sum total;
 
     private final PagedSequence waiting;
@@ -93,12 +95,18 @@ public final class DeadLettering {
         return waiting.isHeadComing();
     }
 
-    /** Takes a message that has left the backlog, or was rejected. The log needs its death only if it may be recovered as dead. */
+    /**
+     * Dead-letters a message that has left the backlog, or was rejected. Its death is written to the log only if
+     * recovery may have to find it as dead.
+     */
     public void die(QueueEntry entry, DeathReason reason) {
         die(entry, reason, atLeastOnce || isBehind() || !hasCredit() || (hasExchange && output.isReplicated()));
     }
 
-    /** Takes a message that the full queue has refused. It lies among ready messages in the log, so its death is always recorded. */
+    /**
+     * Dead-letters a message that the full queue has refused. It lies among ready messages in the log, so its death is
+     * always recorded.
+     */
     public void refused(QueueEntry entry) {
         if (hasExchange) {
             storage.store(entry, null);
@@ -125,7 +133,7 @@ public final class DeadLettering {
         }
     }
 
-    /** Sends what waits, as far as there is credit. */
+    /** Sends the waiting dead letters, as far as there is credit. */
     public void send() {
         while (!waiting.isEmpty() && hasCredit()) {
             if (waiting.head() == null) {

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Keeps the counted messages of {@link Forwarding}, and pages out those that have no copy in flight. */
+/**
+ * Tracks the messages in {@link Forwarding} that are included in their queue's counts, and pages out those that have no
+ * copy in flight.
+ */
 public final class ForwardPaging {
     public static final int TICKET = -2;
 
@@ -32,7 +35,7 @@ public final class ForwardPaging {
         this.pager = new Pager(TICKET, storage, total);
     }
 
-    /** A message has to wait, so it counts among the queue's messages from now on. */
+    /** Adds a message to the queue's counts, because it has to wait for a target. */
     void retain(ForwardedMessage message) {
         if (!message.isCounted) {
             message.isCounted = true;
@@ -42,7 +45,7 @@ public final class ForwardPaging {
         }
     }
 
-    /** Follows a change of a message in memory, and deletes it if all its targets are done. */
+    /** Reclassifies a message in memory as in flight or waiting, or deletes it if all its targets are done. */
     void update(ForwardedMessage message) {
         QueueEntry entry = message.entry();
         inFlight.remove(message);

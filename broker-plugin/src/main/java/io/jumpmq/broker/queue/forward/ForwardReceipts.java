@@ -11,14 +11,14 @@ import java.util.Set;
 /**
  * Records in a stored message which targets are done while it waits for others, so that the next leader, or the next
  * start, does not send it to them again. The header holds the message's position and then the targets' ids, as in
- * {@code 17: 4 9}. It counts only in an annotated entry at that position, so a publisher cannot supply it.
+ * {@code 17: 4 9}. It is trusted only in an annotated entry at that position, so a publisher cannot forge it.
  */
 public final class ForwardReceipts {
     public static final String HEADER = "x-jumpmq-forwarded-to";
 
     private ForwardReceipts() {}
 
-    /** The header of an entry for which these targets are done too. */
+    /** Returns an entry's header with these targets added to those that are done. */
     static MessageHeader with(QueueEntry entry, List<Target> done) {
         StringBuilder value = new StringBuilder(read(entry));
         done.forEach(target -> value.append(' ').append(target.id()));

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A message in {@link Forwarding}. This stays in memory while the message is paged out. */
+/** The state of a message in {@link Forwarding}. This object stays in memory while the message is paged out. */
 final class ForwardedMessage {
     /** The memory of an instance, with its place in a backlog. */
     static final int BYTES = 64;

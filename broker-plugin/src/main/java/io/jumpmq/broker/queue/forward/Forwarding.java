@@ -30,7 +30,10 @@ import java.util.function.LongConsumer;
 public final class Forwarding {
     public static final long RETRY_MILLIS = 1_000;
 
-    /** The retries in flight to a target that keeps failing. Several, so that one oversized message blocks no other. */
+    /**
+     * The smallest limit on retries in flight to one target. It is above 1, so that one oversized message blocks no
+     * other.
+     */
     public static final int MIN_WINDOW = 32;
 
     /** A target with messages in flight or waiting. */
@@ -100,7 +103,9 @@ public final class Forwarding {
         return paused.isEmpty() ? QueueEntry.NEVER : paused.element().retryAtMillis;
     }
 
-    /** Forwards a message. One that is not yet counted joins the total of the owner only if it has to wait. */
+    /**
+     * Forwards a message. If it is not yet included in its queue's counts, it is added to them only if it has to wait.
+     */
     public void send(QueueEntry entry, boolean isCounted) {
         Route route = ForwardReceipts.remaining(entry, output.route(entry));
         if (!route.targets().equals(lastTargets)) {
@@ -191,14 +196,14 @@ public final class Forwarding {
         if (!retrying.isEmpty()) {
             for (Destination destination : List.copyOf(retrying)) {
                 if (sendBacklog(destination)) {
-                    retrying.remove(destination); // It has had its turn.
+                    retrying.remove(destination); // Move it to the end of the rotation.
                     schedule(destination, nowMillis);
                 }
             }
         }
     }
 
-    /** Returns whether it has sent or loaded anything. */
+    /** Resends messages from a destination's backlog. Returns whether it has sent or loaded anything. */
     private boolean sendBacklog(Destination destination) {
         PriorityQueue<ForwardedMessage> backlog = destination.backlog;
         int before = backlog.size();

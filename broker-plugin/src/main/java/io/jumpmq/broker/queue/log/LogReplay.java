@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Reads entries of a log in order, for a queue that starts.
+ * Reads entries of a log in order, for a queue that is starting.
  *
- * @param isCancelled once it is true, no further call is made
+ * @param isCancelled once it returns true, no further callback is made
  */
 public record LogReplay(MessageLog log, BooleanSupplier isCancelled) {
     private static final int READS_IN_FLIGHT = 128;

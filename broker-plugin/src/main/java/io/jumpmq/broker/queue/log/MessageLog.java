@@ -53,8 +53,9 @@ public interface MessageLog {
     void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
 
     /**
-     * Loads the entries at the first of these positions, as many as fit into {@code maxBytes} but at least one. Positions without an
-     * entry are skipped. {@code LogListener.loaded} brings the entries in ascending order; an unreadable one cuts off no other.
+     * Loads the entries at the first of these positions, as many as fit into {@code maxBytes} but at least one.
+     * Positions without an entry are skipped. {@code LogListener.loaded} receives the entries in ascending order; an
+     * unreadable entry does not prevent the others from loading.
      *
      * @param positions distinct, the most urgent first. The caller must not change the array afterwards
      * @param ticket given back with the entries
@@ -78,12 +79,12 @@ public interface MessageLog {
     /** Runs an action on the queue's loop once all earlier calls are safe. Never runs it after the leader was deposed. */
     void whenSafe(Runnable action);
 
-    /** Whether a follower that confirms wait for has much left to flush. */
+    /** Whether an in-sync follower has a large amount left to flush, which delays confirms. */
     default boolean hasLaggingFollower() {
         return false;
     }
 
-    /** The alarm of a follower that confirms wait for, or empty. Any thread. */
+    /** The resource alarm of an in-sync follower; empty if there is none. Any thread may call it. */
     default String alarm() {
         return "";
     }

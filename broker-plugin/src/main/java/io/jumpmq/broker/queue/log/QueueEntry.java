@@ -30,7 +30,7 @@ public class QueueEntry {
     private long expiresAtMillis;
     private final byte priority;
 
-    /** How often it was delivered and returned. */
+    /** How many times it was delivered and returned. */
     private int acquiredCount;
 
     private int deliveryCount;
@@ -62,7 +62,7 @@ public class QueueEntry {
                 : new Stamped(message, position, expiresAtMillis, priority, stamp);
     }
 
-    /** Identifies its publish; null unless that may be sent again. */
+    /** The stamp of its publish; null unless its origin may resend that publish. */
     public @Nullable Stamp stamp() {
         return null;
     }
@@ -81,12 +81,12 @@ public class QueueEntry {
         return new Delivery(message, position, attempt, acquiredCount, deliveryCount, bucket());
     }
 
-    /** Why it died, until its dead letter is safe. */
+    /** Why it died; null if it is alive, or once its dead letter is safe. */
     public @Nullable DeathReason death() {
         return death < 0 ? null : DEATHS[death];
     }
 
-    @SuppressWarnings("EnumOrdinal") // The value stays in this object.
+    @SuppressWarnings("EnumOrdinal") // The ordinal is never stored or sent.
     public void setDeath(@Nullable DeathReason reason) {
         death = (byte) (reason == null ? -1 : reason.ordinal());
     }
@@ -121,7 +121,7 @@ public class QueueEntry {
         return hasBody() ? message.bodyBytes() : 0;
     }
 
-    /** Its place among all messages of its queue, in the order of publishing. A requeued entry goes back to it. */
+    /** Its sequence number in its queue, in the order of publishing. A requeued entry returns to this position. */
     public long position() {
         return position;
     }
@@ -253,7 +253,10 @@ public class QueueEntry {
         confirm = pending;
     }
 
-    /** The memory that a message takes beside its body: key, header, and the rest of a large body's last region. */
+    /**
+     * The memory that a message takes besides its body: the routing key, the header, and the unused rest of a large
+     * body's last G1 region.
+     */
     public int headerBytes() {
         int array = ARRAY_HEADER_BYTES + residentBodyBytes();
         int padding = array > REGION_BYTES / 2 ? Math.floorMod(-array, REGION_BYTES) : 0;

@@ -19,7 +19,10 @@ import java.util.function.LongSupplier;
 public final class StateRecords {
     private static final byte[] EMPTY = {};
 
-    /** A deletion may overtake an append, so these records stay until the one that replaces them is safe. */
+    /**
+     * Old records that are deleted once their replacement at position {@code by} is safe. An earlier deletion could
+     * reach the disk before the replacement.
+     */
     private record Replaced(Collection<Long> positions, long by) {}
 
     private final MessageLog log;
@@ -64,7 +67,7 @@ public final class StateRecords {
         append(slot, value, persistent, earlier);
     }
 
-    /** Adds a record that replaces those at the given positions, and returns its own. */
+    /** Adds a record that replaces those at the given positions, and returns its position. */
     public long append(StateSlot slot, byte[] value, boolean persistent, Collection<Long> replaces) {
         long position = newPosition.getAsLong();
         records.put(position, slot.number);
@@ -82,14 +85,14 @@ public final class StateRecords {
         }
     }
 
-    /** Everything up to and including this position is safe. */
+    /** Deletes the records whose replacements are safe, which are those up to and including this position. */
     public void durable(long position) {
         while (!replaced.isEmpty() && replaced.element().by <= position) {
             replaced.remove().positions.forEach(this::delete);
         }
     }
 
-    /** The positions that a purge must spare. */
+    /** The positions of all state records, which a purge must not delete. */
     public Set<Long> positions() {
         return records.keySet();
     }
@@ -101,7 +104,7 @@ public final class StateRecords {
         values.put(slot, record.message().body());
     }
 
-    /** The queue no longer owns the log. */
+    /** Forgets all records, because the queue no longer owns the log. */
     public void abandon() {
         records.clear();
     }

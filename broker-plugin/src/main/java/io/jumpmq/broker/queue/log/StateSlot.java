@@ -9,7 +9,7 @@ public enum StateSlot {
     PAUSES(1),
     BARRIERS(2),
     ASSIGNMENTS(3),
-    /** The ids in the deduplication window. They take many records. */
+    /** The ids in the deduplication window, which are spread over many records. */
     IDS(4),
 
     /** The numbers of the publishes that other nodes may resend. */
@@ -18,7 +18,7 @@ public enum StateSlot {
     /** The position of an ordered ring's gate, and when it released which messages. */
     GATE(8);
 
-    /** It is stored, so it must not change. */
+    /** The slot's number in stored records. It must not change. */
     final byte number;
 
     StateSlot(int number) {

@@ -22,18 +22,25 @@ public final class WriteBehind {
     private static final long MAX_BYTES = 32 << 20;
     private static final int MEMORY_DIVISOR = 16;
 
-    /** The disk's speed cannot be measured while nothing is written, so it gets a message at least this often. */
+    /** The disk's speed cannot be measured while nothing is written, so a message is written at least this often. */
     static final long DISK_SAMPLE_NANOS = MILLISECONDS.toNanos(250);
 
     /**
-     * A publisher that waits this long for each unconfirmed message can still publish 40,000 a second (Little's law).
+     * The delay allowed for each unconfirmed message. With it, a publisher can still send 40,000 messages a second
+     * (Little's law).
      */
     private static final long NANOS_PER_UNCONFIRMED = MICROSECONDS.toNanos(25);
 
-    /** The same for large messages: their publisher can still send 250 MB a second. */
+    /**
+     * The delay allowed for each unconfirmed byte of large messages. With it, a publisher can still send 250 MB a
+     * second.
+     */
     private static final long NANOS_PER_UNCONFIRMED_BYTE = 4;
 
-    /** Messages from this size on wait longer behind each other in a consumer's socket. */
+    /**
+     * Messages of at least this size may be held back longer, because they take longer to pass through a consumer's
+     * socket.
+     */
     private static final int LARGE_BYTES = 256 << 10;
 
     private static final long MAX_LARGE_HOLD_NANOS = MILLISECONDS.toNanos(100);
@@ -54,7 +61,7 @@ public final class WriteBehind {
         this.maxBytes = Math.max(MIN_BYTES, Math.min(MAX_BYTES, memoryBytes / MEMORY_DIVISOR));
     }
 
-    /** Nothing is held back from now on. Any thread. */
+    /** Turns write-behind off. Any thread may call it. */
     public void disable() {
         maxBytes = 0;
     }
@@ -64,14 +71,15 @@ public final class WriteBehind {
     }
 
     /**
-     * How long consumers may take on average, if a publisher with this many unconfirmed messages is to wait for them.
+     * The longest average time to acknowledgement at which holding back messages still pays, for a publisher with this
+     * many unconfirmed messages.
      */
     long patienceNanos(int unconfirmed, int bytes) {
         long each = Math.max(NANOS_PER_UNCONFIRMED, bytes * NANOS_PER_UNCONFIRMED_BYTE);
         return Math.min(maxHoldNanos(bytes) / 2, 2 * diskNanos + unconfirmed * each);
     }
 
-    /** If a message of this size stays this long, its consumers have stalled. */
+    /** The longest time for which a message of this size is held back. After that, its consumers count as stalled. */
     static long maxHoldNanos(int bytes) {
         return bytes < LARGE_BYTES ? MAX_HOLD_NANOS : MAX_LARGE_HOLD_NANOS;
     }
