@@ -27,8 +27,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Both ends of the {@link Transfer} that empties a retiring queue: it fetches from the queue's core, and publishes each message
- * to the queue that its key has now. On the queue's loop.
+ * The source and the target of the {@link Transfer} that empties a retiring queue. It fetches from the queue's core,
+ * and publishes each message to the queue to which the ring now routes its key. It runs on the queue's loop.
  */
 final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
     private final Catalog catalog;
@@ -42,7 +42,10 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private final Pacing pacing;
     private final Transfer transfer;
 
-    /** The keys in flight to queues that may refuse one message and accept the next. Each has only one message in flight. */
+    /**
+     * The hashes of the keys with a message in flight to a queue that may refuse one message and accept the next. To
+     * preserve order, such a key has only one message in flight.
+     */
     private final Set<Long> exclusiveKeys = new HashSet<>();
 
     /** The {@link Catalog#routingVersion} by which all messages in flight were routed. */
@@ -54,7 +57,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private boolean isStopping;
     private boolean hasEnded;
 
-    /** Why the last attempt failed, until a message is accepted again. */
+    /** Why the last attempt failed; null once a message is accepted again. */
     private @Nullable String failure;
 
     BacklogMove(
@@ -109,7 +112,10 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         return transfer.held() > 0 ? "another queue is not accepting messages" : null;
     }
 
-    /** The unacknowledged messages of clients. A later message of their keys must not move before they are settled. */
+    /**
+     * The number of unacknowledged deliveries to clients. No message moves until they are settled, since it could
+     * overtake one of the same key.
+     */
     private int deliveries() {
         return core.unacknowledged() - transfer.held();
     }
@@ -140,7 +146,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     @Override
     public void request() {
         if (!isRequested && !isFetching) {
-            mailbox.send(loop, () -> {}); // A fetch follows any work.
+            mailbox.send(loop, () -> {}); // Empty work triggers fetch().
         }
         isRequested = true;
     }
@@ -169,7 +175,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         long hash = ring.hashOf(delivery.message());
         QueueRecord target = retirement == null ? null : targetOf(hash, retirement);
         long epoch = target == null ? 0 : retirements.routeEpoch(target);
-        // After a change of the routes, a message could overtake an earlier one that is about to be refused.
+        // Wait during a change of routes: this message could overtake an earlier one that is about to be refused.
         if (catalog.isChanging()
                 || catalog.routingVersion() != version
                 || (unanswered > 0 && version != routingVersion)) {
@@ -213,14 +219,20 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         return Sending.SENT;
     }
 
-    /** A key may pass through the queues that have retired since this one. */
+    /**
+     * The queue to which the ring routes a key; null if there is none. That may be a queue which began to retire after
+     * this one, and will pass the key on.
+     */
     private @Nullable QueueRecord targetOf(long hash, Retirement retirement) {
         return ring.destinationOf(hash, retirement.hasDetour() ? retirement.ringEpoch() : 0) instanceof QueueRecord next
                 ? next
                 : null;
     }
 
-    /** The target may know the message's id from an earlier retirement of its own, and must not discard the only copy. */
+    /**
+     * Returns the message as it is sent to the target, with its remaining TTL. It is exempt from deduplication, because
+     * the target may know its id from an earlier retirement of its own, and must not discard the only copy.
+     */
     private Message forTarget(Delivery delivery, QueueRecord target) {
         boolean deduplicates = target.settings().deduplication().isEnabled();
         Message message = deduplicates ? Exemption.grant(delivery.message()) : delivery.message();

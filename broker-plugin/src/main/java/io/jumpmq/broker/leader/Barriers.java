@@ -7,14 +7,15 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Where each epoch begins in a queue: a barrier is the position of its tail when it learnt of the epoch. The queue's loop
- * changes them; any thread reads.
+ * Records where each epoch of a queue begins. The catalog raises that epoch when an ordered ring moves keys to or from
+ * the queue. An epoch's <i>barrier</i> is the queue's next position at the time when it learnt of the epoch. Only the
+ * queue's loop changes the barriers; any thread may read them.
  */
 final class Barriers {
     private final NavigableMap<Long, Long> positions = new ConcurrentSkipListMap<>();
     private long lastEpoch;
 
-    /** 0 without a barrier. On the queue's loop. */
+    /** The epoch of the newest barrier; 0 if there is none. Call it on the queue's loop. */
     long lastEpoch() {
         return lastEpoch;
     }
@@ -44,7 +45,7 @@ final class Barriers {
         positions.headMap(epoch).clear();
     }
 
-    /** The stored format: the epoch and position of each, ascending, in 8 bytes each. */
+    /** Encodes the barriers for storage: the epoch and the position of each as 8-byte numbers, in ascending order. */
     byte[] encode() {
         ByteBuffer out = ByteBuffer.allocate(positions.size() * 2 * Long.BYTES);
         positions.forEach((epoch, position) -> out.putLong(epoch).putLong(position));

@@ -12,9 +12,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Decides which of the claims in a group of resumptions are granted, and gives their messages to the claimants. */
+/**
+ * Decides which claims to unsettled deliveries in a group of resumptions are granted, and hands their messages to the
+ * claiming consumers.
+ */
 final class Claims {
-    /** The later epoch wins. In one epoch, a consumer that holds the message wins against a settlement that came before. */
+    /**
+     * Orders competing claims to one message. The later epoch wins. Within an epoch, a claim by a consumer wins against
+     * one without a consumer, whose delivery was settled earlier.
+     */
     private static final Comparator<Resumption.Claim> STRENGTH = Comparator.comparingLong(Resumption.Claim::epoch)
             .thenComparing(claim -> claim.consumer() != Resumption.Claim.NO_CONSUMER);
 

@@ -4,16 +4,22 @@ import io.jumpmq.broker.queue.MessageQueue;
 
 /** Tells whether a queue's consumers would catch up if its publishers paused. On the queue's loop. */
 final class ConsumerLag {
-    /** The footprint of ready messages above which consumers are behind. */
+    /** Consumers count as behind if the footprint of the ready messages exceeds this. */
     private static final long MAX_LAG_BYTES = 128 << 10;
 
-    /** Consumers that take fewer messages a millisecond gain nothing when publishers pause. */
+    /**
+     * Consumers count as fast if they take this many messages per millisecond. Slower ones gain nothing when publishers
+     * pause.
+     */
     private static final double FAST_PER_MILLI = 1;
 
-    /** A large message counts once more for each multiple of this size. */
+    /** In that rate, a large message counts as one more message for each multiple of this size. */
     private static final long LARGE_BYTES = 64 << 10;
 
-    /** Consumers count as fast for this long, because they take nothing while publishers use all the CPU. */
+    /**
+     * Consumers still count as fast for this long after a fast sample, because they take nothing while publishers use
+     * all the CPU.
+     */
     private static final long FAST_MILLIS = 500;
 
     private static final long SAMPLE_MILLIS = 10;

@@ -11,21 +11,25 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayDeque;
 
 /**
- * Answers the credit requests that reach a queue's leader, in order. On the queue's loop. A grant waits:
+ * Answers publishers' credit requests at a queue's leader, in order. It runs on the queue's loop. A grant waits:
  *
  * <ul>
- *   <li>until the queue's earlier writes are safe, if the store or a follower is behind;
- *   <li>until an alarm ends, unless the queue is empty: dead letters that its consumers take may end the alarm;
- *   <li>while the gate of an ordered ring holds more than the queue's length limit;
- *   <li>while publishers fill a retiring queue too fast for its backlog to shrink;
- *   <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
+ * <li>until the queue's earlier writes are safe, if the store or a follower is behind;
+ * <li>until a resource alarm ends, unless the queue is empty: consuming dead letters that are sent to it may end the
+ *     alarm;
+ * <li>while the gate of an ordered ring holds more than the queue's length limit;
+ * <li>while publishers fill a retiring queue too fast for its backlog to shrink;
+ * <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
  * </ul>
  */
 final class CreditGrants {
     /** A queue whose consumers hold more than this does not count as empty. */
     private static final long MAX_UNACKNOWLEDGED_BYTES = 4 << 20;
 
-    /** While consumers are behind, a grant is delayed by one step for each part of the window of this size. */
+    /**
+     * While consumers are behind, a grant is delayed by {@link #STEP_MILLIS} for each this many bytes of the credit
+     * window.
+     */
     private static final int STEP_BYTES = 64 << 10;
 
     private static final long STEP_MILLIS = 2;
@@ -76,7 +80,10 @@ final class CreditGrants {
         }
     }
 
-    /** Each step lasts longer when CPU is short, which is when consumers need more time. */
+    /**
+     * Delays a grant by a number of timer steps. Each step lasts longer when CPU is short, which is when consumers need
+     * more time.
+     */
     private void delay(Request request, int steps) {
         if (steps > 0 && request.awaitsConsumers) {
             loop.schedule(() -> delay(request, steps - 1), STEP_MILLIS);
@@ -92,7 +99,10 @@ final class CreditGrants {
                 || core.deliveryMemory().hasReleasedBodies();
     }
 
-    /** Called after each piece of the queue's work, including a request. */
+    /**
+     * Samples the consumers' lag, and grants the requests that are due. It is called after each piece of the queue's
+     * work, including a request.
+     */
     void update() {
         lag.sample(core, loop.nowMillis());
         if (core.gate().isFull() != isGateFull) {
@@ -104,7 +114,7 @@ final class CreditGrants {
         grantDue();
     }
 
-    /** Takes effect with the next {@link #update}. */
+    /** Sets whether grants are withheld for a retiring queue. It takes effect with the next {@link #update}. */
     void throttle(boolean on) {
         isThrottled = on;
     }
@@ -130,7 +140,7 @@ final class CreditGrants {
         return isGateFull;
     }
 
-    /** Whether this node has an alarm, or a follower that confirms wait for. Any thread. */
+    /** Whether this node or an in-sync follower has a resource alarm. Any thread may call it. */
     boolean hasAlarm() {
         return context.backpressure().congestion().isAlarm() || !log.alarm().isEmpty();
     }
@@ -139,7 +149,7 @@ final class CreditGrants {
         return core.ready() == 0 && core.figures().unacknowledgedBytes() <= MAX_UNACKNOWLEDGED_BYTES;
     }
 
-    /** The leader has resigned, or the queue is deleted. */
+    /** Grants all waiting requests, because the leader has resigned or the queue is deleted. */
     void grantAll() {
         while (!waiting.isEmpty()) {
             grantNext();

@@ -21,7 +21,10 @@ final class DeadlineTimer {
         this.core = core;
     }
 
-    /** Moves the timer to an earlier deadline. A later deadline, which each message may bring, waits until the timer fires. */
+    /**
+     * Reschedules the timer if the queue's deadline has become earlier. A later deadline is only picked up when the
+     * timer fires, since every message may postpone it.
+     */
     void update() {
         long deadline = core.nextDeadline();
         if (deadline < dueMillis) {

@@ -8,13 +8,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A {@link Forwarder}'s credit accounts, one for each target. On the queue's loop.
+ * A {@link Forwarder}'s credit accounts, one for each target queue. It runs on the source queue's loop.
  *
- * <p>The source queue waits for a blocked target, because its messages are cheapest where they are. A delayed exchange
- * waits only briefly. Then the target counts as stalled, and its messages join its own backlog.
+ * <p>When a target has no credit, the source queue waits, because its messages cost the least memory where they are. A
+ * delayed exchange waits only briefly. Then the target counts as <i>stalled</i>, and messages for it go to a separate
+ * backlog.
  */
 final class ForwardCredit {
-    /** Also the amount that a target with an alarm receives each time that it is empty. */
+    /**
+     * How much may be sent to a target beyond its credit. A target with a resource alarm receives this much each time
+     * that it is empty.
+     */
     private static final long MAX_OVERDRAFT_BYTES = 512 << 10;
 
     private static final long STALL_MILLIS = 100;
@@ -63,7 +67,7 @@ final class ForwardCredit {
     /** How many targets are blocked and not stalled. */
     private int awaited;
 
-    /** The number of accounts at which those without an overdraft are dropped. */
+    /** When the number of accounts reaches this, those without an overdraft are dropped. */
     private int pruneAt;
 
     ForwardCredit(Credits credits, Loop loop, boolean bypassesStalled, Runnable onCredit) {

@@ -43,7 +43,7 @@ final class LocalConsumer implements ConsumerEndpoint {
         this.cancellations = subscriber::cancelled;
     }
 
-    /** The same consumer, with another subscriber. */
+    /** Wraps the same {@link QueueConsumer} for a new subscriber, after a resumption. */
     LocalConsumer successor(Loop newLoop, Subscriber subscriber) {
         return new LocalConsumer(ownerLoop, newLoop, subscriber, endpoint -> consumer);
     }

@@ -18,7 +18,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The consumers of a local queue, by the numbers that its port gives them. On the queue's loop, unless stated. */
+/**
+ * The consumers of a local queue, by the numbers that its port gives them. Methods run on the queue's loop, unless
+ * stated otherwise.
+ */
 final class LocalConsumers {
     private final QueueRecord queue;
     private final Loop loop;
@@ -34,7 +37,7 @@ final class LocalConsumers {
         this.deletion = deletion;
     }
 
-    /** Any thread may call it. */
+    /** Allocates a consumer number. Any thread may call it. */
     long nextNumber() {
         return lastNumber.incrementAndGet();
     }
@@ -82,7 +85,7 @@ final class LocalConsumers {
         return number;
     }
 
-    /** Null if it has left. */
+    /** The consumer with this number; null if it has left. */
     @Nullable LocalConsumer get(long number) {
         return byNumber.get(number);
     }
@@ -96,7 +99,11 @@ final class LocalConsumers {
                 : known != null && known.consumer() == active;
     }
 
-    /** @param then runs when the consumer has left; if the queue goes with its last consumer, when that is deleted */
+    /**
+     * Removes a consumer.
+     *
+     * @param then runs once the consumer has left or, if that auto-deletes the queue, once the queue is deleted
+     */
     void unsubscribe(long number, Runnable then) {
         LocalConsumer known = byNumber.remove(number);
         if (known != null) {

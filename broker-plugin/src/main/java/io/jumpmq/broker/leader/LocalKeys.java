@@ -11,7 +11,7 @@ import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.List;
 
-/** Carries operators' requests about keys to a local queue. */
+/** Passes operators' requests about keys to a local queue's loop. */
 record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements KeyOperations {
     @Override
     public void stuck(Loop from, long minAgeMillis, int limit, Receiver<QueueReply<StuckKeys>> answer) {
@@ -60,7 +60,7 @@ record LocalKeys(KeyControl keys, Loop loop, QueueRequests requests) implements 
         });
     }
 
-    /** The queue may resign while its log is read. */
+    /** Finds a key's first message. If the leader resigns while the log is read, the answer is {@code NotLeader}. */
     private <R> void find(
             Loop from, byte[] key, long position, Receiver<QueueReply<R>> answer, Receiver<KeyControl.Found> then) {
         Runnable refuse = () -> loop.send(from, answer, new QueueReply.NotLeader<>());

@@ -36,7 +36,8 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     private final QueueDeletion deletion;
 
     /**
-     * Creates the queue's core too. Its {@code x-expires} counts from the first update.
+     * Creates the output and the queue's core. The queue's {@code x-expires} counts from the first {@link
+     * MessageQueue#update}.
      *
      * @param wake schedules a tick of the core
      */

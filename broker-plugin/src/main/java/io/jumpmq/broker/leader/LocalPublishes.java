@@ -14,7 +14,10 @@ import io.jumpmq.broker.queue.stored.Stamp;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.metrics.DropReason;
 
-/** Feeds publishes to a local queue, and answers those that it cannot take or has had before. On the queue's loop. */
+/**
+ * Passes publishes to a local queue, and itself answers those that the queue cannot accept or has already received. It
+ * runs on the queue's loop.
+ */
 final class LocalPublishes {
     private final QueueContext context;
     private final QueueRecord queue;
@@ -52,12 +55,12 @@ final class LocalPublishes {
         this.safety = safety;
     }
 
-    /** To be called after each piece of the queue's work. */
+    /** Saves the origins' stamps if necessary. It is called after each piece of the queue's work. */
     void update() {
         saved.update();
     }
 
-    /** Turns away all later publishes that need an answer. */
+    /** From now on, answers all publishes that need a confirm as unreachable. */
     void stopConfirming() {
         isConfirming = false;
     }
@@ -94,7 +97,7 @@ final class LocalPublishes {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
             stamps.forget(
-                    publish.origin()); // If the origin's next publish were accepted, this one would count as consumed.
+                    publish.origin()); // Force a resumption, or this gap would look like a consumed message.
             turnAway(publication);
         } else {
             history.recall(saved);
@@ -106,8 +109,8 @@ final class LocalPublishes {
         Publication publication = publish.publication();
         if ((gate.refuses(publication.route()) || publish.isStale()) && mayReroute(publish.number(), history)) {
             if (publish.resent() && core.isDuplicate(publication.message(), loop.nowMillis())) {
-                // An earlier leader has received it. The deduplication window discards it, whereas another queue would
-                // deliver it again.
+                // An earlier leader has received this message. Let this queue's deduplication window discard it, since
+                // rerouting it to another queue would deliver it twice.
                 core.publish(publication.message(), new Ticket(publication, loop), loop.nowMillis());
             } else {
                 history.refuseRoute(publish.number());
@@ -133,7 +136,10 @@ final class LocalPublishes {
                 || (!history.wasTaken(number) && core.settings().overflow() == QueueSettings.Overflow.DROP_HEAD);
     }
 
-    /** Waits until the barrier is safe. A successor without it would take the next publish by the same route. */
+    /**
+     * Refuses a publish as stale once the barrier of the newer epoch is safe. A next leader without that barrier would
+     * accept the next publish by the same outdated route.
+     */
     private void refuseRoute(Publication publication) {
         safety.add(() -> publication.answer(loop, PublishOutcome.STALE), () -> turnAway(publication));
     }
@@ -152,7 +158,7 @@ final class LocalPublishes {
             history.refuseFull();
         }
         if (ticket == null) {
-            publication.answer(loop, PublishOutcome.ACCEPTED); // The queue has counted a refusal as a drop.
+            publication.answer(loop, PublishOutcome.ACCEPTED); // The core counts any refusal as a drop.
         }
         mailbox.worked();
     }

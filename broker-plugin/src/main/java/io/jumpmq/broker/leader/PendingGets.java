@@ -27,8 +27,8 @@ final class PendingGets {
     }
 
     /**
-     * Answers those that can be answered. A request does not wait for memory while the queue has unacknowledged messages: they may be
-     * its own connection's, which cannot acknowledge while it waits.
+     * Answers the waiting gets as far as possible. A get does not wait for memory while the queue has unacknowledged
+     * messages: they may belong to its own connection, which cannot acknowledge them while it waits.
      */
     void answer() {
         for (Get get = waiting.peek(); get != null; get = waiting.peek()) {
@@ -47,7 +47,7 @@ final class PendingGets {
         }
     }
 
-    /** The queue has resigned. */
+    /** Answers all waiting gets with {@code NotLeader}, because the leader has resigned. */
     void turnAway() {
         waiting.forEach(get -> ownerLoop.send(get.from, get.answer, new QueueReply.NotLeader<>()));
         waiting.clear();

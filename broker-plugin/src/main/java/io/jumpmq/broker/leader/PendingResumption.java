@@ -43,7 +43,8 @@ final class PendingResumption {
     }
 
     /**
-     * Reads the log. Stops, without running {@code then}, if the resumption is answered meanwhile.
+     * Reads the claimed messages and the origin's stamps from the log. It stops, without running {@code then}, if the
+     * resumption is answered meanwhile.
      *
      * @param stampsEnd stamps are read below this position
      */
@@ -60,7 +61,8 @@ final class PendingResumption {
         };
         Runnable finish = () -> {
             if (unreadable.stream().anyMatch(position -> position >= resumption.resendFrom())) {
-                // A missing number may be the unreadable message, so it must not count as consumed.
+                // A gap in the publish numbers may be the unreadable message, so it must not be taken for a consumed
+                // one.
                 history.refuseLast();
             }
             isRead = true;
@@ -77,7 +79,11 @@ final class PendingResumption {
         scan(log, limits, 0, claimsEnd, nextClaim, keepIfClaimed, readStamps);
     }
 
-    /** @param skip gives the first position of interest at or above a position */
+    /**
+     * Visits the log's entries in a range of positions, and then runs an action.
+     *
+     * @param skip gives the first position of interest at or above a position
+     */
     private void scan(
             MessageLog log,
             TransferLimits limits,

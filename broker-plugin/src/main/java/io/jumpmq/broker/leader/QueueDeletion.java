@@ -83,7 +83,10 @@ final class QueueDeletion {
         return state == State.OPEN;
     }
 
-    /** A deletion passes the queue's keys on at once, although consumers may still be processing its deliveries. */
+    /**
+     * Makes {@code ifEmpty} also count unacknowledged deliveries if the queue belongs to an ordered ring. A deletion
+     * moves the queue's keys to other queues at once, although consumers may still be processing its deliveries.
+     */
     private DeleteRequest keepingOrder(DeleteRequest request) {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         return request.ifEmpty() && vhost != null && vhost.hasOrderedKeys(queue)
@@ -97,7 +100,10 @@ final class QueueDeletion {
                 LOAD_TIMEOUT_MILLIS, () -> decide(request, answer), () -> answer.receive(new QueueReply.NotLeader<>()));
     }
 
-    /** A message that was rejected just before the deletion is still dead-lettered, although its body must be loaded first. */
+    /**
+     * Runs an action once no dead letter is being loaded, or after the timeout. So a message that was rejected just
+     * before the deletion is still dead-lettered, even if its body must be loaded first.
+     */
     private void afterDeadLetters(long timeoutMillis, Runnable action, Runnable ifResigned) {
         if (timeoutMillis > 0 && core.isLoadingDeadLetters()) {
             Runnable again = () -> afterDeadLetters(timeoutMillis - LOAD_CHECK_MILLIS, action, ifResigned);
@@ -182,7 +188,11 @@ final class QueueDeletion {
         }
     }
 
-    /** @param then runs in the new state, before the waiting work */
+    /**
+     * Proposes the deletion to the catalog, and holds the queue's work until the answer.
+     *
+     * @param then runs in the new state, before the waiting work
+     */
     private void propose(String user, Receiver<Outcome> then) {
         state = State.PROPOSED;
         mailbox.hold(Hold.DELETION);
@@ -200,7 +210,10 @@ final class QueueDeletion {
         });
     }
 
-    /** A refusal means that the epoch has ended, so the first proposal cannot be applied any more either. */
+    /**
+     * Repeats the proposal while its outcome is unknown. A refusal reopens the queue: it means that the leader epoch
+     * has ended, so the first proposal can no longer be applied either.
+     */
     private void retryWhileInDoubt(Command deletion, String user) {
         if (state == State.IN_DOUBT) {
             mailbox.schedule(
@@ -214,7 +227,10 @@ final class QueueDeletion {
         }
     }
 
-    /** With replicas, the catalog refuses it in a later epoch: a deposed leader must not delete a queue that only it finds empty. */
+    /**
+     * Builds the deletion command. For a replicated queue it names the leader epoch, and the catalog refuses it in a
+     * later epoch: a deposed leader must not delete a queue that only it finds empty.
+     */
     private Command command() {
         ReplicaSet set = queue.replicas();
         if (set == null) {
@@ -236,7 +252,10 @@ final class QueueDeletion {
         });
     }
 
-    /** The queue's keys have passed to other queues of its ordered rings, while consumers still have its deliveries. */
+    /**
+     * Reports and records that ordering was lost: the deletion has moved the queue's keys to other queues of its
+     * ordered rings while consumers still hold its deliveries.
+     */
     private void recordLostOrder(List<RingWait> awaited, List<Change> deletion) {
         List<RingWait> ringWaits = new ArrayList<>(awaited);
         for (Change change : deletion) {

@@ -10,7 +10,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Brings work to a local queue's loop. Work waits in order while the queue is on hold, and is refused once the leader
+ * Passes work to a local queue's loop. Work waits in order while the queue is on hold, and is refused once the leader
  * has resigned.
  */
 final class QueueMailbox {
@@ -82,7 +82,12 @@ final class QueueMailbox {
         run(work, () -> {}, 0);
     }
 
-    /** @param bytes count against the memory watermark while the work waits */
+    /**
+     * Runs work now, or queues it while the mailbox is on hold. If the mailbox is closed, it runs {@code ifClosed}
+     * instead.
+     *
+     * @param bytes count against the memory watermark while the work waits
+     */
     void run(Runnable work, Runnable ifClosed, int bytes) {
         if (isOpen) {
             work.run();

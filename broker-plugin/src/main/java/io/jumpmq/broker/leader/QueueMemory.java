@@ -16,7 +16,8 @@ final class QueueMemory {
 
     private final Runnable onShortage = this::onShortage;
 
-    // What the budget counts for this queue: its deliveries with its loads, and everything else.
+    // The bytes that the budget counts for this queue: here for unsettled deliveries and loads, below for everything
+    // else.
     private long deliveryBytes;
     private long otherBytes;
 
@@ -45,7 +46,7 @@ final class QueueMemory {
         return budget.resizeIds(before, bytes);
     }
 
-    /** The queue has been deleted or abandoned. */
+    /** Cancels the queue's waits for the budget, after the queue was deleted or abandoned. */
     void close() {
         budget.cancel(onRelease);
         budget.deliveryShortages().cancel(onShortage);
@@ -56,10 +57,13 @@ final class QueueMemory {
         onRelease.run();
     }
 
-    /** Called after each piece of the queue's work. */
+    /**
+     * Pages out messages and releases bodies as the budget requires, and reports the queue's memory. It is called after
+     * each piece of the queue's work.
+     */
     void update(MessageQueue queue) {
         boolean isAlarmed = queue.takeMayPageOut()
-                && budget.isSpent(); // The start of the alarm paged out only the messages that were ready then.
+                && budget.isSpent(); // When the alarm began, only the messages that were ready then were paged out.
         long keep = isAlarmed ? 0 : budget.keepBytes();
         if (isAlarmed || queue.statistics().heldFootprint() > keep) {
             queue.pageOut(keep);
@@ -75,7 +79,7 @@ final class QueueMemory {
         }
     }
 
-    /** Returns whether the change was large enough to report. */
+    /** Reports the queue's memory to the budget if it has changed enough, and returns whether it did. */
     private boolean report(long forDeliveries, long footprint) {
         long deliveryChange = forDeliveries - deliveryBytes;
         long otherChange = footprint - forDeliveries - otherBytes;
@@ -89,7 +93,9 @@ final class QueueMemory {
         return true;
     }
 
-    /** Deliveries of messages in memory are throttled by the same condition as loads. */
+    /**
+     * Throttles consumers while the budget would refuse memory for a load, even if their next messages are in memory.
+     */
     private void throttle(DeliveryMemory deliveries) {
         boolean wasThrottled = deliveries.isThrottled();
         deliveries.setThrottled(!budget.reserve(0, deliveries.footprint(), onRelease));

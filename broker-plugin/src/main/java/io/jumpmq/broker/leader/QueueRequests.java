@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Carries requests to a local queue's loop, and their answers back. */
 record QueueRequests(Loop loop, QueueMailbox mailbox, QueueDeletion deletion, SafetyWaits safety) {
-    /** Sends a request whose work answers it. A queue that has resigned answers without doing the work. */
+    /**
+     * Sends work to the queue's loop, where it must answer the request. If the leader has resigned, the answer is
+     * {@code NotLeader} and the work does not run.
+     */
     <R> void ask(Loop from, Receiver<QueueReply<R>> answer, Runnable work) {
         mailbox.send(from, work, () -> loop.send(from, answer, new QueueReply.NotLeader<>()));
     }

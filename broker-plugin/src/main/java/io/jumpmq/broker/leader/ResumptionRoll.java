@@ -26,7 +26,10 @@ final class ResumptionRoll {
 
     private static final long MAX_CHECK_MILLIS = 320;
 
-    /** Origins resume unasked, but they retry slowly when thousands of queues wait. */
+    /**
+     * How long to wait before asking the missing origins to resume. They resume without being asked, but they retry
+     * slowly when thousands of queues wait.
+     */
     private static final long FIRST_REQUEST_MILLIS = 140;
 
     private final QueueContext context;
@@ -92,7 +95,10 @@ final class ResumptionRoll {
         return nodes;
     }
 
-    /** A node may have restarted with another number of loops. */
+    /**
+     * Whether all loops of a node have resumed. The number of loops comes from the origins, since a node may have
+     * restarted with a different number.
+     */
     private boolean hasResumed(NodeId node) {
         List<Origin> origins = resumed.getOrDefault(node, List.of());
         BitSet loops = new BitSet();

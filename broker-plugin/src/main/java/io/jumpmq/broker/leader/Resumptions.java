@@ -25,10 +25,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Attaches origins to a local queue, with their consumers, claims and stamps: see {@link LeaderPort#resume}. On the queue's loop.
+ * Attaches origins to a local queue, with their consumers, claims and stamps: see {@link LeaderPort#resume}. It runs on
+ * the queue's loop.
  *
- * <p>A leader that follows another one holds all its work until the origins have resumed, and then applies their resumptions as one
- * group. So no claimed message is delivered, expires or counts against a length limit meanwhile. Later resumptions are applied singly.
+ * <p>A leader that follows another one holds all its work until the origins have resumed, and then applies their
+ * resumptions as one group. So no claimed message is delivered, expires or counts against a length limit meanwhile.
+ * Later resumptions are applied singly.
  */
 final class Resumptions {
     /** A consumer that joins the queue, and where its number goes in the answer. */
@@ -48,13 +50,13 @@ final class Resumptions {
     private final Stamps stamps;
     private final ResumptionRoll roll;
 
-    /** By origin. */
+    /** The unanswered resumptions, by origin id. */
     private final Map<Long, PendingResumption> pending = new LinkedHashMap<>(0);
 
     private boolean isStarted;
     private boolean isCollecting;
 
-    /** The answer to all resumptions once the queue takes none. */
+    /** The answer to all resumptions once the queue has resigned or been deleted; null until then. */
     private @Nullable QueueReply<Resumed> refusal;
 
     Resumptions(LeaderContext leader, MessageLog log, MessageQueue core, LocalConsumers consumers, Stamps stamps) {
@@ -69,7 +71,10 @@ final class Resumptions {
         this.roll = new ResumptionRoll(leader);
     }
 
-    /** The queue has recovered its messages. It waits for resumptions if another leader served its consumers before. */
+    /**
+     * Starts to process resumptions, once the queue has recovered its messages. The queue's work waits for them if
+     * another leader served its consumers before.
+     */
     void start(long firstPosition) {
         ReplicaSet set = queue.replicas();
         isStarted = true;
@@ -175,7 +180,10 @@ final class Resumptions {
         core.tick(loop.nowMillis());
     }
 
-    /** Until the catalog has recorded this node's start, its epoch does not tell which positions a restart has reused. */
+    /**
+     * The oldest leader epoch whose claims are valid. No claim is valid until the catalog has recorded this node's
+     * start, because until then the epoch does not show which positions a restart has reused.
+     */
     private long oldestEpoch(@Nullable ReplicaSet set) {
         return set != null && set.leader().equals(context.incarnation()) ? set.restartEpoch() : Long.MAX_VALUE;
     }
@@ -196,7 +204,10 @@ final class Resumptions {
         return all;
     }
 
-    /** The consumer that was served last joins first, so that it stays the single active or the exclusive one. */
+    /**
+     * Adds the resumed consumers in the order in which they first subscribed. The one that was served last joins first,
+     * so that it stays the single active or the exclusive consumer.
+     */
     private void join(List<Joining> joining) {
         joining.sort(Comparator.comparingLong(one -> one.resumed.subscribedMillis()));
         joining.stream()

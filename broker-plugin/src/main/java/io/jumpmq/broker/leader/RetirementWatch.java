@@ -20,8 +20,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out a queue's {@link Retirement} on its leader. The catalog holds the phase, so another leader can continue. On the
- * queue's loop. Reasons: {@code docs/decisions/0022-retirement.md}.
+ * Carries out a queue's {@link Retirement} on its leader, by moving its messages to the ring's other queues. Meanwhile
+ * the ring still routes the queue's keys through it, which is called the <i>detour</i>. The catalog holds the phase, so
+ * another leader can continue. It runs on the queue's loop. Reasons: {@code docs/decisions/0022-retirement.md}.
  *
  * <pre>
  * MOVING    -> CLOSING     little is left. The queue gets a new epoch, and refuses further publishes on the detour
@@ -64,15 +65,15 @@ final class RetirementWatch {
     private volatile @Nullable RetirementProgress progress;
     private Timer timer = Timer.NONE;
 
-    // What the catalog had at the last poll, and since when.
+    // The catalog's retirement at the last poll, its phase, and when that phase began.
     private @Nullable Retirement retirement;
     private Phase phase = Phase.MOVING;
     private long phaseMillis;
 
-    /** Null until messages may move. Consumers are paused exactly while it exists. */
+    /** The running move; null until messages may move. Consumers are paused exactly while it exists. */
     private @Nullable BacklogMove move;
 
-    /** The retirement finishes with the messages below this position. */
+    /** The current phase ends once all messages below this position have moved. */
     private long mark = NO_MARK;
 
     private boolean isProposing;
@@ -83,7 +84,7 @@ final class RetirementWatch {
     private long progressMillis;
     private boolean hasWarned;
 
-    /** Publishers get credit only while the backlog is at most this, less half of the messages that have moved. */
+    /** Publishers get credit only while the backlog is at most this, minus half the number of moved messages. */
     private long allowance;
 
     RetirementWatch(
@@ -106,25 +107,34 @@ final class RetirementWatch {
         this.forwarder = forwarder;
     }
 
-    /** Null unless the queue retires. Any thread; a moment old. */
+    /**
+     * The retirement's progress; null unless the queue is retiring. Any thread may call it, and the result may be
+     * slightly stale.
+     */
     @Nullable RetirementProgress progress() {
         return progress;
     }
 
-    /** A new leader starts. Its predecessor may have moved messages, so its consumers must not get the next ones. */
+    /**
+     * Pauses the consumers and starts polling, when a new leader starts. The previous leader may have moved messages,
+     * so consumers must not get the next ones.
+     */
     void start() {
         core.pauseConsumers(true, loop.nowMillis());
         leader.mailbox().run(this::poll);
     }
 
-    /** The leader has resigned, or the queue is deleted. */
+    /** Cancels the move, because the leader has resigned, the queue is deleted or the retirement has ended. */
     void stop() {
         if (move != null) {
             move.cancel();
         }
     }
 
-    /** To be called after each piece of the queue's work. */
+    /**
+     * Moves more messages, proposes closing when few are left, and throttles publishers. It is called after each piece
+     * of the queue's work.
+     */
     void update() {
         if (move != null) {
             move.fetch();
@@ -135,7 +145,9 @@ final class RetirementWatch {
         grants.throttle(move != null && retirement != null && throttles(move));
     }
 
-    /** Follows the catalog, and repeats itself while the queue retires. */
+    /**
+     * Applies the retirement's current state in the catalog, and schedules the next poll while the queue is retiring.
+     */
     void poll() {
         timer.cancel();
         Retirement current = vhost.retirements().of(queue);
@@ -190,8 +202,9 @@ final class RetirementWatch {
     }
 
     /**
-     * An earlier change of an ordered ring may still wait for this queue. Only its consumers can keep those keys in order: a move
-     * puts their messages behind the newer ones that wait.
+     * Starts to move messages, unless an earlier ring wait still awaits messages that this queue's consumers can
+     * settle. Only they can keep those keys in order, since a move puts the messages behind newer ones. Without
+     * consumers, it records the lost order in the catalog and then moves the messages.
      */
     private void begin(Retirement current) {
         ExchangeRecord exchange = vhost.exchange(current.exchange());
@@ -228,7 +241,7 @@ final class RetirementWatch {
         }
         String obstacle = stalledMillis < STALL_MILLIS ? null : obstacle();
         if (obstacle != null) {
-            allowance = left() + moved / 2; // While nothing moves, the queue takes publishes as any other does.
+            allowance = left() + moved / 2; // While nothing moves, publishers are not throttled.
         }
         if (obstacle != null && stalledMillis >= WARNING_MILLIS && !hasWarned) {
             hasWarned = true;
@@ -249,12 +262,15 @@ final class RetirementWatch {
         return "the next message cannot be loaded";
     }
 
-    /** Another queue may still have older messages of this queue's keys. */
+    /** Whether this queue is held by a ring wait, so that another queue may still have older messages of its keys. */
     private boolean awaitsEarlierChange() {
         return !vhost.ringWaits().awaitedBy(queue.id()).isEmpty();
     }
 
-    /** Publishers may add half as many messages as move, so that the backlog shrinks however fast they are. */
+    /**
+     * Whether publishers must be throttled. They may add half as many messages as are moved, so that the backlog
+     * shrinks however fast they are.
+     */
     private boolean throttles(BacklogMove running) {
         return switch (phase) {
             case MOVING ->
@@ -266,7 +282,7 @@ final class RetirementWatch {
         };
     }
 
-    /** What is left should move within the time of one poll. */
+    /** Whether to propose the CLOSING phase: the remaining messages should move within one poll interval. */
     private boolean mayClose() {
         return mayPropose()
                 && left() <= movedSinceLastPoll
@@ -302,7 +318,7 @@ final class RetirementWatch {
         }
     }
 
-    /** A later poll repeats a command that has failed. */
+    /** Submits a command to the catalog. If it fails, a later poll repeats it. */
     private void propose(Command command) {
         isProposing = true;
         context.commands().submit(loop, command, "", false, outcome -> {

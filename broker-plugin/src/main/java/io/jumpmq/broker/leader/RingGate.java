@@ -15,9 +15,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue leader's part in the changes of ordered rings. It records a barrier for each new epoch, refuses publishes of
- * older epochs, and keeps the queue's gate at the first barrier that waits for a {@link RingWait}. On the queue's loop.
- * Reasons: {@code docs/decisions/0021-ordered-rings.md}.
+ * A queue leader's part in the changes of ordered rings. It records a {@linkplain Barriers barrier} for each new epoch,
+ * refuses publishes of older epochs, and keeps the queue's gate at the first barrier that waits for a {@link RingWait}.
+ * It runs on the queue's loop. Reasons: {@code docs/decisions/0021-ordered-rings.md}.
  */
 final class RingGate {
     private final QueueContext context;
@@ -45,7 +45,7 @@ final class RingGate {
         this.gate = core.gate();
     }
 
-    /** Continues from the barriers in the log, before the queue delivers anything. */
+    /** Restores the barriers and the gate from the log, before the queue delivers anything. */
     void start() {
         barriers.restore(core.states().get(StateSlot.BARRIERS));
         byte[] stored = core.states().get(StateSlot.GATE);
@@ -54,7 +54,10 @@ final class RingGate {
         mailbox.run(this::follow);
     }
 
-    /** Whether a publish was routed by an older epoch than the queue knows. A newer epoch gets its barrier. */
+    /**
+     * Whether a publish must be refused because it was routed by an older epoch than the queue knows. If its epoch is
+     * newer, a barrier is added for that epoch.
+     */
     boolean refuses(RouteVersion route) {
         if (route.epoch() != RouteVersion.CURRENT && route.epoch() > barriers.lastEpoch()) {
             addBarrier(route.epoch());
@@ -111,7 +114,10 @@ final class RingGate {
         }
     }
 
-    /** An epoch that this node's catalog lacks may have waits too. */
+    /**
+     * The first epoch whose messages the gate must hold back. That includes any epoch that this node's catalog does not
+     * know yet, since it may have ring waits too.
+     */
     private long firstClosedEpoch() {
         long unknown = queue.epoch() + 1;
         return Math.min(unknown, ringWaits().firstAwaitedBy(queue.id()));

@@ -19,13 +19,16 @@ import java.util.Set;
 
 /**
  * Ends the {@linkplain RingWait ring waits} for a queue that lost keys, when its older messages are settled or it
- * stalls. It polls, so that settlements cost nothing, and only while a wait can make progress. It runs on the loop of
- * the queue's leader.
+ * stalls. It polls, so that settlements cost nothing extra, and does so only while a wait can make progress. It runs on
+ * the loop of the queue's leader.
  */
 final class RingWaitWatch {
     private static final long MAX_POLL_MILLIS = 100;
 
-    /** An epoch that the catalog lacks for this long may have been lost with it, in a power failure or a restore. */
+    /**
+     * If the queue has a barrier for an epoch that the catalog lacks for this long, it raises the catalog's epoch. The
+     * catalog may have lost the epoch in a power failure or a restore.
+     */
     private static final long CATALOG_LAG_MILLIS = 2_000;
 
     private final QueueContext context;
@@ -49,8 +52,8 @@ final class RingWaitWatch {
     private Timer timer = Timer.NONE;
     private boolean isPolling;
 
-    // The last epoch whose older messages are all settled, and the last for which the log has that safely. safeEpoch <=
-    // drainedEpoch.
+    // The last epoch whose older messages are all settled, and the last for which those settlements are also safe in
+    // the log. {@code safeEpoch <= drainedEpoch}.
     private long drainedEpoch;
     private long safeEpoch;
 
@@ -72,7 +75,7 @@ final class RingWaitWatch {
         return remainder;
     }
 
-    /** The waits or barriers have changed. Polls at once, and then less and less often. */
+    /** Polls at once, and then less and less often. Call it when the waits or barriers have changed. */
     void restart() {
         restartedAt = timeouts.clock();
         poll();
@@ -97,7 +100,10 @@ final class RingWaitWatch {
         }
     }
 
-    /** Returns whether a wait can make progress before the next call of {@link #restart}. */
+    /**
+     * Ends the waits that are settled or overdue. Returns whether a wait can make progress before the next call of
+     * {@link #restart}.
+     */
     private boolean watchRingWaits() {
         long oldestRemoved = core.takeOldestRemoved();
         long known = Math.min(queue.epoch(), barriers.lastEpoch());
@@ -143,7 +149,10 @@ final class RingWaitWatch {
         return epoch < barriers.lastEpoch() && queue.isElastic() ? passParkedKeys(epoch) : epoch;
     }
 
-    /** A paused or delayed key keeps a wait from ending only if that wait's change moves the key. */
+    /**
+     * Returns the last settled epoch if parked keys are disregarded. A parked key keeps a wait from ending only if that
+     * wait's ring change moves the key.
+     */
     private long passParkedKeys(long settled) {
         long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
         for (RingWait ringWait : vhost.ringWaits().ofQueue(queue.id())) {
@@ -156,7 +165,10 @@ final class RingWaitWatch {
         return Math.max(settled, limit);
     }
 
-    /** True also if the ring's history no longer has the change. */
+    /**
+     * Whether a wait's ring change may move a parked key that has messages before the barrier. It is also true if the
+     * ring's history no longer has the change.
+     */
     private boolean mayMoveParkedKey(RingWait ringWait) {
         ExchangeRecord exchange = vhost.exchange(ringWait.exchange());
         if (exchange == null || !(exchange.router() instanceof ConsistentHashRouter ring)) {
@@ -172,7 +184,8 @@ final class RingWaitWatch {
     }
 
     /**
-     * Waits until the log is safe. Until then, a restart or a failover could bring back a message or lose the barrier.
+     * Marks an epoch as settled, and then as safe once the log is safe. Until then, a restart or a failover could bring
+     * back a message or lose the barrier.
      */
     private void awaitSafety(long epoch) {
         if (epoch > drainedEpoch) {

@@ -17,11 +17,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets {@link Stamps} outlive their messages. An origin on another node may miss the answer to a publish that has been consumed
- * since, and resend it to the next leader. So when a message leaves whose stamp is not saved, the queue saves the stamps of
- * all such origins in one state record. On the queue's loop.
+ * Saves {@link Stamps} so that they outlive their messages. An origin on another node may miss the answer to a publish
+ * that has been consumed since, and resend it to the next leader. So when a message leaves whose stamp is not saved,
+ * the queue saves the stamps of all such origins in one state record. It runs on the queue's loop.
  *
- * <p>The record is transient, so it starts no commit and needs no flush: it travels with the deletion.
+ * <p>The record is transient, so it starts no commit and needs no flush. It is replicated together with the message's
+ * deletion.
  */
 final class SavedStamps {
     private static final int MAX_ORIGINS = 256;
@@ -40,10 +41,10 @@ final class SavedStamps {
     private final MessageQueue core;
     private final Set<Stamps.History> unsaved = new LinkedHashSet<>(0);
 
-    /** By origin, the least recent first. Null until the record has been read. */
+    /** The saved entries by origin id, the least recently used first. Null until the record has been read. */
     private @Nullable Map<Long, Entry> entries;
 
-    /** Saves the lookup for all but the first publish of a batch. */
+    /** Caches the last history added to {@link #unsaved}, so that only the first publish of a batch needs a lookup. */
     private Stamps.@Nullable History lastUnsaved;
 
     /** No message before this position has an unsaved stamp. */
@@ -63,7 +64,10 @@ final class SavedStamps {
         return entry == null ? null : entry.summary;
     }
 
-    /** The queue is about to take a publish. An origin on this node cannot miss the answer. */
+    /**
+     * Marks an origin's stamp as unsaved, just before the queue enqueues its publish. Origins on this node are skipped,
+     * since they cannot miss the answer.
+     */
     void taking(Stamps.History history) {
         if (history != lastUnsaved
                 && !history.origin.node().equals(context.incarnation().node())) {
@@ -74,7 +78,10 @@ final class SavedStamps {
         }
     }
 
-    /** To be called after each piece of the queue's work. It saves once in a turn, before the turn's records are sent. */
+    /**
+     * Schedules a save if a message with an unsaved stamp may have been removed. It is called after each piece of the
+     * queue's work, and saves at most once in a turn, before the turn's records are replicated.
+     */
     void update() {
         if (unsavedFrom != NONE && core.newestRemoved() >= unsavedFrom) {
             unsavedFrom = NONE;

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A leader's last {@link Stamp} of each origin, by which it recognizes publishes that are sent again. On the queue's loop.
+ * A leader's last {@link Stamp} of each origin, by which it recognizes publishes that are sent again. It runs on the
+ * queue's loop.
  *
- * <p>It remembers one origin for each loop of each node, and {@value #MAX_ORIGINS} in all. Forgetting one is safe: its publishes are
- * unreachable until it resumes, and then the log has its stamps.
+ * <p>It remembers one origin for each loop of each node, and {@value #MAX_ORIGINS} in all. Forgetting one is harmless:
+ * its publishes are answered as unreachable until it resumes, and then its stamps are read from the log.
  */
 final class Stamps {
     static final int MAX_ORIGINS = 4096;
@@ -23,7 +24,10 @@ final class Stamps {
 
     private static final int MAX_RUNS = 32;
 
-    /** Consecutive publishes that the queue has taken: those above one number, up to and including another. */
+    /**
+     * A range of publish numbers that the queue has accepted: those above {@code after}, up to and including {@code
+     * last}.
+     */
     record Run(long after, long last) {}
 
     /** What a later leader needs of a {@link History}. */
@@ -35,13 +39,16 @@ final class Stamps {
         private long highest;
         private long refused;
 
-        /** The last publish that was refused for its route. It stays new until a later one is taken. */
+        /**
+         * The number of the last publish that was refused because its route was outdated. It still counts as
+         * {@linkplain #isNew new} until a later one is accepted.
+         */
         private long stale;
 
         /** The numbers that the log held at the origin's last resumption; kept only while a resend may need them. */
         private @Nullable Roaring64NavigableMap live;
 
-        /** The numbers up to {@link #refused} that are known to have been taken, the oldest first. */
+        /** The ranges of numbers up to {@link #refused} that are known to have been accepted, the oldest first. */
         private final ArrayDeque<Run> taken = new ArrayDeque<>(0);
 
         /** Whether the log has lost a message that may be one of this origin's. */
@@ -53,7 +60,7 @@ final class Stamps {
             this.origin = origin;
         }
 
-        /** Takes note of a live message in the log. */
+        /** Records the stamp of a live message in the log, if it belongs to this origin. */
         void read(@Nullable Stamp stamp) {
             if (stamp != null && stamp.origin() == origin.id()) {
                 highest = Math.max(highest, stamp.number());
@@ -63,7 +70,7 @@ final class Stamps {
             }
         }
 
-        /** Whether the queue has yet to take or refuse this publish. */
+        /** Whether the queue has yet to accept or refuse this publish. */
         boolean isNew(long number) {
             return number > highest;
         }
@@ -79,7 +86,7 @@ final class Stamps {
         void take(long number) {
             refuseUpTo(Math.min(stale, number - 1), highest);
             highest = number;
-            live = null; // Resends come in order, so they are over.
+            live = null; // Resends come in order, so none follows a new publish.
         }
 
         /** The stamp of the last new publish. */
@@ -91,18 +98,18 @@ final class Stamps {
             stale = Math.max(stale, number);
         }
 
-        /** The queue has refused the last publish. */
+        /** Records that the queue has refused the last publish because it is full. */
         void refuseFull() {
             refuseUpTo(highest, highest - 1);
         }
 
-        /** The last publish, or one before it, may not have been taken. */
+        /** Records that the log is damaged, so that any publish up to the last one may have been lost. */
         void refuseLast() {
             refused = highest;
             isDamaged = true;
         }
 
-        /** Raises {@link #refused}, and remembers that the publishes since the previous refusal were taken. */
+        /** Raises {@link #refused}, and remembers that the publishes since the previous refusal were accepted. */
         private void refuseUpTo(long number, long lastTaken) {
             if (number > refused) {
                 addRun(new Run(refused, Math.min(number, lastTaken)));
@@ -133,7 +140,10 @@ final class Stamps {
             }
         }
 
-        /** Adds, once, what an earlier leader has saved. A damaged message must not count as taken, so then it adds nothing. */
+        /**
+         * On its first call, merges the summary that an earlier leader has saved. It does not if the log is damaged,
+         * because a damaged message must not count as accepted.
+         */
         void recall(SavedStamps saved) {
             Summary earlier = hasRecalled ? null : saved.of(origin.id());
             hasRecalled = true;
@@ -143,13 +153,13 @@ final class Stamps {
         }
     }
 
-    /** By origin, in the order of their last resumptions. */
+    /** The histories by origin id, in the order of their last resumptions. */
     private final Map<Long, History> histories = new LinkedHashMap<>(0);
 
-    /** Saves the lookup for all but the first publish of a batch. */
+    /** Caches the last lookup, so that only the first publish of a batch needs one. */
     private @Nullable History last;
 
-    /** Null if the origin has not resumed. */
+    /** An origin's history; null if the origin has not resumed. */
     @Nullable History of(long origin) {
         if (last == null || last.origin.id() != origin) {
             last = histories.get(origin);
@@ -169,7 +179,10 @@ final class Stamps {
         return known == null || known.refused > 0;
     }
 
-    /** An origin resumes, with what the log has of it. */
+    /**
+     * Registers the history that was read from the log for a resuming origin, merged with what this leader already
+     * knows.
+     */
     void resume(History read) {
         Origin origin = read.origin;
         History known = histories.remove(origin.id());

@@ -20,9 +20,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the queue that has taken over a message's key from the queue where the message died, its <i>origin</i>. That is
- * the origin itself while the message's route leads there. Otherwise the rings' histories tell which ring on the route
- * led there last, and that ring's present choice decides. The other rings serve other subscribers. Any thread.
+ * Finds the queue that now owns the key of a message which died in another queue. Here that other queue is called the
+ * <i>origin</i>. The owner is the origin itself while the message's route leads there. Otherwise the rings' histories
+ * show which ring on the route led there last, and that ring's current destination is the owner. Other rings on the
+ * route serve other subscribers, and are ignored. Any thread may use it.
  */
 final class KeyOwner {
     /** The time value for a ring that has never led to the origin, as far as is known. */
@@ -32,9 +33,11 @@ final class KeyOwner {
     private static final long BEFORE_HISTORY = 0;
 
     /**
-     * @param queue the origin if there is an obstacle
+     * The result of the search.
+     *
+     * @param queue the key's owner, or the origin if there is an obstacle
      * @param ring the ring that chooses the queue, if one does
-     * @param obstacle why no queue can be named; null if one is
+     * @param obstacle why no owner can be determined; null if one was found
      */
     record Found(
             String queue,
@@ -79,7 +82,7 @@ final class KeyOwner {
         };
     }
 
-    /** Of nested rings, the innermost counts. */
+    /** Builds the result for a queue, with the ring that chooses it. If rings are nested, that is the innermost one. */
     private Found found(String queue, Route route) {
         ConsistentHashRouter chooser = null;
         for (ConsistentHashRouter ring : route.rings) {
@@ -92,7 +95,10 @@ final class KeyOwner {
         return new Found(origin, route.rings.get(0), "queue '" + origin + "' no longer has the key, and " + why);
     }
 
-    /** The queues that a ring chooses now, without those that got a copy beside the origin. */
+    /**
+     * The queues to which a ring now routes the key, except those that already got their own copy together with the
+     * origin.
+     */
     private Set<String> successors(Past past) {
         Set<String> queues = new TreeSet<>(routeFrom(choice(past.ring, past.ring.state())).queues);
         Set<String> former = routeFrom(past.destination).queues;
@@ -108,7 +114,7 @@ final class KeyOwner {
             return known;
         }
         Past last = new Past(ring, null, NEVER);
-        pasts.put(ring, last); // Ends a cycle of bindings.
+        pasts.put(ring, last); // Stops the recursion if bindings form a cycle.
         for (RingHistory.Entry entry : ring.history()) {
             Destination former = choice(ring, entry.change().before());
             long until = Math.min(entry.atMillis(), ledToOriginUntil(former));
@@ -130,7 +136,10 @@ final class KeyOwner {
         return until;
     }
 
-    /** Whether the message was published to this ring, or one of the ring's members is or led to the origin. */
+    /**
+     * Whether the ring may have led to the origin before its history begins. That is assumed if the message was
+     * published to this ring, or one of the ring's destinations is the origin or led to it.
+     */
     private boolean mayHaveForgotten(ConsistentHashRouter ring) {
         ExchangeRecord first = vhost.exchange(message.exchange());
         return (first != null && first.router() == ring)
@@ -144,7 +153,10 @@ final class KeyOwner {
         return member == null ? null : member.destination();
     }
 
-    /** Destinations count by their names, because those in a history may have been deleted. */
+    /**
+     * The route from a destination. Destinations are looked up by name, because those in a history may have been
+     * deleted.
+     */
     private Route routeFrom(@Nullable Destination destination) {
         if (destination == null) {
             return new Route(Set.of(), List.of());

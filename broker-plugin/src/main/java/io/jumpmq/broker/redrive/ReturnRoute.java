@@ -13,11 +13,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a dead letter returns to, according to its {@code x-death} header. Any thread.
+ * Where a dead letter returns to, according to its {@code x-death} header. Any thread may use it.
  *
- * @param message with its original exchange and routing key
+ * @param message the message with its original exchange and routing key
  * @param queue the name of the queue, which may no longer exist
- * @param key what that queue or its ring hashes; else the routing key
+ * @param key the value that the queue or its ring hashes; otherwise the routing key
  * @param obstacle why the message cannot return; null if it can
  */
 public record ReturnRoute(
@@ -25,7 +25,10 @@ public record ReturnRoute(
         String queue,
         ByteBuffer key,
         @Nullable String obstacle) {
-    /** Null if the message has no usable record of a death in another queue than {@code source}. */
+    /**
+     * Finds where a dead letter returns to. Returns null if it has no usable record of a death in a queue other than
+     * {@code source}.
+     */
     public static @Nullable ReturnRoute of(VirtualHost vhost, String source, Message letter) {
         DeadLetter.Death death = origin(letter, source);
         if (death == null) {
@@ -41,7 +44,10 @@ public record ReturnRoute(
         return new ReturnRoute(message, owner.queue(), ByteBuffer.wrap(key), owner.obstacle());
     }
 
-    /** The latest failure at a consumer, which leaves out queues that only delay retries; else the latest death. */
+    /**
+     * Chooses the death whose queue the message returns to: the latest failure at a consumer, or else the latest death.
+     * Preferring failures skips queues that only delay retries.
+     */
     private static DeadLetter.@Nullable Death origin(Message letter, String source) {
         List<DeadLetter.Death> deaths = DeadLetter.deaths(letter).stream()
                 .filter(death -> !death.queue().equals(source))

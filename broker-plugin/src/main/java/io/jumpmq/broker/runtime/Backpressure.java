@@ -55,7 +55,10 @@ public final class Backpressure {
         return ofStore != Congestion.NONE ? ofStore : forwarding();
     }
 
-    /** Why this process can forward nothing to other nodes. Only a router has such an alarm. */
+    /**
+     * The alarm that keeps this process from forwarding messages to other nodes, if any. Only a router has such an
+     * alarm.
+     */
     public Congestion forwarding() {
         return forwarding.get();
     }
@@ -65,7 +68,10 @@ public final class Backpressure {
         return alarmFor(queues, congestion());
     }
 
-    /** The same for a known state of this node, which applies to its own queues and to a message without a queue. */
+    /**
+     * Returns the alarm that forbids publishing to these queues, or empty, given this node's state. That state applies
+     * to local queues, and to a message without a queue.
+     */
     public static String alarmFor(QueuePort[] queues, Congestion here) {
         for (QueuePort queue : queues) {
             String alarm = here.isAlarm() && queue.isHere() ? here.reason() : queue.alarm();

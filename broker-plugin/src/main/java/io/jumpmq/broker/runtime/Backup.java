@@ -11,7 +11,7 @@ public interface Backup {
     /** A file, named by its path within the directory. */
     record File(String name, long size) {}
 
-    /** In the order of copying: a start refuses a copy that lacks the last ones. */
+    /** The files in the order in which to copy them. A node refuses to start from a copy that lacks the last ones. */
     List<File> files();
 
     /** Reads a part of a file, by its index in {@link #files}. */

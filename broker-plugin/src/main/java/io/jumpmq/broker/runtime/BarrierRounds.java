@@ -7,12 +7,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Tells this node's queues in rounds that they have lost keys. Every bind takes keys from all queues of its ring, and in a
- * burst of binds one barrier and one catalog command of each queue serve all changes since the last round. A late barrier
- * only lengthens a wait, and a publish by a newer route sets it at once. On the catalog's loop.
+ * Tells this node's queues that an ordered ring has taken keys from them, batching the changes into <i>rounds</i> with
+ * pauses between them. Every bind takes keys from all queues of its ring. In a burst of binds, each queue then needs
+ * only one barrier (its record of where a new epoch begins) and one catalog command for all changes since the last
+ * round. A late barrier only lengthens a ring wait, and a publish by a newer route sets it at once. It runs on the
+ * catalog's loop.
  */
 final class BarrierRounds {
-    /** The longest pause after a round, for each of its queues. */
+    /** The pause after a round lasts up to this long for each queue in that round. */
     private static final long MILLIS_PER_QUEUE = 20;
 
     private static final long MAX_PAUSE_MILLIS = 4_000;
@@ -20,13 +22,16 @@ final class BarrierRounds {
     /** A burst is over, and the pause ends, when no ring has changed for the pause divided by this. */
     private static final long QUIET_PARTS = 16;
 
-    /** This many changes end the pause too, which keeps a queue far from its limit of unfinished changes. */
+    /**
+     * The pause also ends once a queue has this many pending changes, which keeps it far from its limit of unfinished
+     * changes.
+     */
     private static final int MAX_CHANGES = 200;
 
     private final QueueContext context;
     private final Loop loop;
 
-    /** The number of changes that each queue has not heard of. */
+    /** For each queue, the number of changes that it has not been told of. */
     private final Map<QueueRecord, Integer> pending = new LinkedHashMap<>();
 
     private Timer timer = Timer.NONE;

@@ -6,8 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The nodes and routers whose claims to deliveries this node's leaders respect: all that have not failed. The catalog
- * records the failure of a member. A router has failed when its lanes have closed. Any thread.
+ * Lists the nodes and routers whose claims to unsettled deliveries this node's leaders must wait for: all that have not
+ * failed. The catalog records the failure of a cluster node. A router has failed when its lanes have closed. Any thread
+ * may call it.
  */
 public final class Claimants {
     /** How long a leader waits between its requests for a resumption. */
@@ -16,7 +17,9 @@ public final class Claimants {
     private Claimants() {}
 
     /**
-     * A member's lanes are ignored, because they open some time after its start, and seem open after it has lost power.
+     * Returns the given visitors and the started cluster nodes, except those that the catalog records as down. A
+     * cluster node's lanes are ignored, because they open some time after its start, and seem open after it has lost
+     * power.
      */
     public static Set<NodeId> of(Catalog catalog, Set<NodeId> visitors) {
         Set<NodeId> nodes = new HashSet<>(visitors);

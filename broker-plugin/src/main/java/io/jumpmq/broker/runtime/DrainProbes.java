@@ -25,7 +25,7 @@ public final class DrainProbes {
     private static final class Probe {
         long nextAt;
 
-        /** When the oldest request was sent that no answer has followed. */
+        /** When the oldest request since the last answer was sent. */
         long silentSince = NEVER;
     }
 
@@ -33,7 +33,7 @@ public final class DrainProbes {
     private final Loop loop;
     private final RingWaitTimeouts timeouts;
 
-    /** A poll is scheduled exactly while this is not empty. */
+    /** This node's queues that are held by a ring wait. A poll is scheduled exactly while this is not empty. */
     private final Set<QueueRecord> waiting = new LinkedHashSet<>();
 
     private Map<QueueRecord, Probe> probes = new HashMap<>();
@@ -44,7 +44,7 @@ public final class DrainProbes {
         this.timeouts = new RingWaitTimeouts(context, loop);
     }
 
-    /** A queue that this node leads is held by a ring wait. Any loop may call it. */
+    /** Starts probing for a queue that this node leads and that is held by a ring wait. Any loop may call it. */
     public void watch(Loop from, QueueRecord queue) {
         from.send(loop, this::add, queue);
     }

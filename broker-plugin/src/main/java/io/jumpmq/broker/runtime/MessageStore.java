@@ -101,33 +101,39 @@ public interface MessageStore {
     ReplicaLog open(long queue, Loop ownerLoop, LogListener listener);
 
     /**
-     * What was found of a queue when the store was opened; empty once the queue has been deleted. Reads the messages whose
-     * priority the settings require and the index does not know: all of a priority queue.
+     * What the store found of a queue when it was opened; empty once the queue has been deleted. It reads messages if
+     * the settings require their priorities and the index lacks them, which for a priority queue means all messages.
      */
     LogListener.Recovered recovered(long queue, QueueSettings settings);
 
     /**
-     * Runs an action on a loop once all that this loop did to any log before, and all that the catalog's journal holds now, is
-     * flushed. Flushes at once even under {@code store.sync = interval}. On that loop; a loop's actions run in order.
+     * Runs an action on a loop once that loop's earlier writes to any log, and the catalog's journal up to now, are
+     * flushed. It flushes at once even under {@code store.sync=interval}. Call it on that loop; a loop's actions run in
+     * order.
      */
     void whenFlushed(Loop loop, Runnable action);
 
     /**
-     * Runs an action on any thread once all that the catalog's journal holds now is flushed, under any setting. Does not wait for
-     * messages that have no room on the disk. Any thread.
+     * Runs an action on an arbitrary thread once the catalog's journal up to now is flushed, under any setting. It does
+     * not wait for messages that are stuck because the disk is full. Any thread may call it.
      */
     void whenCatalogFlushed(Runnable action);
 
     /** Whether a repair may have removed data, so that this node's replicas must not count as in sync. Any thread. */
     boolean mayHaveLostData();
 
-    /** Removes that mark, once the catalog has durably recorded the loss. Any thread; takes effect a moment later. */
+    /**
+     * Resets {@link #mayHaveLostData}, once the catalog has durably recorded the loss. Any thread may call it, and it
+     * takes effect a moment later.
+     */
     void clearLostData();
 
-    /** How far each replica had got when the store was opened, by its id. Any thread. */
+    /** The progress of each replica when the store was opened, by its store id. Any thread may call it. */
     Map<Long, Progress> progressAtStart();
 
-    /** Opens a backup of all that is flushed. Any thread but a loop's: it waits for the disk. */
+    /**
+     * Opens a backup of everything that is flushed. It waits for the disk, so it must not be called on an event loop.
+     */
     Backup backup() throws IOException;
 
     /** Why the store cannot accept more messages for now, if it cannot. Any thread may call it. */
@@ -149,7 +155,7 @@ public interface MessageStore {
     long diskLimitBytes();
 
     /**
-     * Sets that limit until the next start. Any thread may call it.
+     * Sets {@link #diskLimitBytes} until the next start. Any thread may call it.
      *
      * @throws IllegalArgumentException if the store has no disk
      */

@@ -21,8 +21,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Reports the paused keys that a ring change takes from this node's queues, for every kind of change. A pause stays in its
- * queue, so the key's new queue delivers it. On the catalog's loop.
+ * Warns when any change of a ring moves paused keys away from this node's queues. A pause does not move with its key,
+ * so the key's new queue delivers it. It runs on the catalog's loop.
  */
 public final class PauseWarnings {
     /** One check of the queues serves all changes of this period. */
@@ -41,7 +41,7 @@ public final class PauseWarnings {
         this.loop = context.commands().loop();
     }
 
-    /** A ring is about to change. */
+    /** Records a ring's state before a change, and schedules a check. */
     void changing(VirtualHost vhost, ExchangeRecord exchange) {
         if (exchange.router() instanceof ConsistentHashRouter router) {
             if (changed.isEmpty()) {
@@ -51,12 +51,15 @@ public final class PauseWarnings {
         }
     }
 
-    /** A queue's new leader has recovered pauses. Their keys may have left while no leader could report it. From any loop. */
+    /**
+     * Checks the pauses that a queue's new leader has recovered, since their keys may have moved while no leader could
+     * report it. Any loop may call it.
+     */
     public void recovered(Loop from, QueueRecord queue) {
         from.send(loop, this::lookBack, queue);
     }
 
-    /** Checks a deleted queue now, because its leader stops before the next check. */
+    /** Reports a deleted queue's paused keys at once, because its leader stops before the next check. */
     void deleted(QueueRecord queue) {
         long count = context.queues().pausedKeys(queue).orElse(0);
         if (count > 0) {

@@ -42,8 +42,8 @@ public final class Publisher {
     private static final QueuePort[] NO_QUEUES = {};
 
     /**
-     * The {@link Publication#unconfirmed} of a message whose answer only a fence waits for. It is high, so that
-     * write-behind may delay the message.
+     * The {@link Publication#unconfirmed} of a message that is published without confirms, but whose answer a fence
+     * needs. It is high, so that write-behind may delay the message.
      */
     private static final int UNAWAITED = 1 << 16;
 
@@ -66,7 +66,7 @@ public final class Publisher {
     /** Null until a message needs a fence. */
     private @Nullable Fences fences;
 
-    /** The route of {@link #lastQueues}, once it has fences. */
+    /** The fences' form of the route in {@link #lastQueues}; null while this publisher has no fences. */
     private @Nullable Route lastRoute;
 
     public Publisher(
@@ -150,7 +150,10 @@ public final class Publisher {
                 .noneMatch(i -> rerouting.visited().get(i) instanceof ExchangeRecord passed && passed.hasRing());
     }
 
-    /** Where the deduplication windows that a message meets look for its id: in these queues, and after its delay. */
+    /**
+     * The id sources of the deduplication windows that a message will meet: those of these queues and, for a delayed
+     * exchange, those of the queues that it reaches after its delay.
+     */
     public Set<IdSource> idSources(Message message, QueuePort[] queues) {
         Set<IdSource> sources = Set.of();
         for (QueuePort port : queues) {
@@ -180,9 +183,9 @@ public final class Publisher {
     }
 
     /**
-     * Counts a message without a queue.
+     * Counts a message that was routed to no queue.
      *
-     * @param isNacked whether the publisher gets a refusal, so that it is no drop
+     * @param isNacked whether the publisher gets a nack, in which case the message does not count as dropped
      */
     public void countUnroutable(
             ChannelCounters counters, ExchangeRecord exchange, boolean mandatory, boolean isNacked) {
@@ -251,11 +254,12 @@ public final class Publisher {
             int unconfirmed,
             Publication.Settlement settlement) {
         Publication.Settlement watched = watcher.watch();
-        // Write-behind would wait for a consumer's acknowledgement, which may be waiting for this message.
+        // Disable write-behind for a watched message: it would wait for a consumer's acknowledgement, which may be
+        // waiting for this message.
         send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));
     }
 
-    /** Hands over a message that its sender keeps until it is accepted. See {@link Publication#retriesRefusal}. */
+    /** Sends a message that its sender keeps until it is accepted. See {@link Publication#retriesRefusal}. */
     public void transfer(Message message, QueuePort[] queues, Publication.Settlement settlement) {
         InFlight inFlight = new InFlight(queues, settlement, null);
         handOver(new Publication(message, 0, 0, /* retriesRefusal= */ true, queues.length, loop, inFlight), queues);
@@ -288,7 +292,10 @@ public final class Publisher {
         }
     }
 
-    /** Returns false if the message needs no fence, and no earlier one to its exchange is in a fence. */
+    /**
+     * Sends a publication through its exchange's fence. Returns false instead if it needs no fence, and no earlier
+     * message to that exchange is in the fence.
+     */
     private boolean sendFenced(Fences all, Publication publication, QueuePort[] queues) {
         Message message = publication.message();
         Route route = queues == lastQueues && lastRoute != null ? lastRoute : routeNow(message);
@@ -327,9 +334,9 @@ public final class Publisher {
         }
 
         /**
-         * A deleted queue is no failure if the message is in every queue that the current catalog routes it to, as when one subscriber
-         * of a fanout leaves. Otherwise the publisher has to send it again: sent on from here, it could arrive behind later messages of
-         * its key.
+         * Passes on the outcome. A deleted queue does not count as a failure if the message is in every queue that the
+         * current catalog routes it to, as when one subscriber of a fanout leaves. Otherwise the publisher has to send
+         * it again: if the broker rerouted it, it could arrive behind later messages of its key.
          */
         @Override
         public void settled(Publication publication, PublishOutcome worst) {

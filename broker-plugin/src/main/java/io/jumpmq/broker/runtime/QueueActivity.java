@@ -24,8 +24,8 @@ public final class QueueActivity {
     private volatile long unread;
 
     /**
-     * Notes a queue's work, and returns the entry that stands for it. Between two reads, only a queue's first call takes
-     * a lock.
+     * Records that a queue has worked, and returns the number of its entry in the journal. Between two reads, only a
+     * queue's first call takes a lock.
      *
      * @param lastEntry what the queue's previous call returned
      */
@@ -51,8 +51,8 @@ public final class QueueActivity {
         private Reader() {}
 
         /**
-         * Returns the queues that were noted since the read before the last. Each is returned twice, because a queue's
-         * loop publishes its values without a memory barrier, and so the first visit may see older ones.
+         * Returns the queues that were noted since the second-to-last read. So each is returned by two reads: a queue's
+         * loop publishes its values without a memory barrier, and the first visit may see older ones.
          *
          * @param all supplies the result of the first two reads, and of those that have missed entries
          */

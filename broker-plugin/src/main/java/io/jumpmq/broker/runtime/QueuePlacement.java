@@ -18,7 +18,7 @@ public interface QueuePlacement {
     /** Passes the node's services. It is called once, before any queue is placed. */
     default void attach(QueueContext node) {}
 
-    /** The port of a new queue, for its whole life. */
+    /** Places a new queue, and returns the port that it keeps until it is deleted. */
     default QueuePort place(QueueRecord queue, QueueRegistry here) {
         return here.run(queue);
     }
@@ -31,10 +31,10 @@ public interface QueuePlacement {
         here.discard(queue);
     }
 
-    /** Drops what it keeps for nodes that have left the cluster. */
+    /** Drops the state that is kept for nodes that have left the cluster. */
     default void forgetDeparted() {}
 
-    /** Any thread may call it. */
+    /** The sizes of reads and windows in replication. Any thread may call it. */
     default TransferLimits limits() {
         return TransferLimits.DEFAULT;
     }
@@ -54,7 +54,7 @@ public interface QueuePlacement {
         return new DropCounters();
     }
 
-    /** The nodes from which queues that run here are reached now. Any thread. */
+    /** The nodes and routers that currently have lanes to this node's queues. Any thread may call it. */
     default Set<NodeId> visitors() {
         return Set.of();
     }
@@ -73,7 +73,10 @@ public interface QueuePlacement {
         return LinkFigures.NONE;
     }
 
-    /** Describes a cut link to a node whose queues other nodes still reach; empty if there is none. Any thread. */
+    /**
+     * Describes this node's broken link to a node whose queues other nodes can still reach; empty if there is none. Any
+     * thread may call it.
+     */
     default String cutLink() {
         return "";
     }

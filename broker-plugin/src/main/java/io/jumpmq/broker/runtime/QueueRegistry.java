@@ -28,8 +28,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts and stops queues as the catalog changes, finds those that run on this node, and holds the settings that they share.
- * Any thread, unless stated.
+ * Starts and stops queues as the catalog changes, finds those that run on this node, and holds the settings that they
+ * share. Any thread may call its methods, unless stated otherwise.
  */
 public final class QueueRegistry {
     private final QueueContext context;
@@ -88,7 +88,7 @@ public final class QueueRegistry {
     public QueuePort declared(QueueRecord queue) {
         QueuePort port = placement.place(queue, this);
         newestQueue =
-                Math.max(newestQueue, queue.site().id()); // Last, so that a thread that sees the id finds the queue.
+                Math.max(newestQueue, queue.site().id()); // Set last, so a thread that sees the id finds the queue.
         return port;
     }
 
@@ -106,7 +106,7 @@ public final class QueueRegistry {
         }
     }
 
-    /** A queue has a new epoch, in which it only loses keys. */
+    /** Schedules telling a local queue of a new epoch in which it only loses keys; see {@link BarrierRounds}. */
     public void lostKeys(QueueRecord queue) {
         if (runs(queue)) {
             rounds.add(queue);
@@ -155,7 +155,7 @@ public final class QueueRegistry {
 
     // Leaders.
 
-    /** The loop of a queue's replica on this node, in every role. */
+    /** The loop of a queue's replica on this node, whether it leads or follows. */
     public Loop loopOf(QueueRecord queue) {
         return context.loops().get((int) (queue.id() % context.loops().size()));
     }
@@ -272,7 +272,7 @@ public final class QueueRegistry {
     }
 
     /**
-     * The node stops: its queues send no more dead letters or delayed messages.
+     * Stops all queues from sending dead letters and delayed messages, because the node is shutting down.
      *
      * @return completed when those in flight are answered; the next start would send an unanswered one again
      */
@@ -286,7 +286,8 @@ public final class QueueRegistry {
     }
 
     /**
-     * The node stops: the queues that no other node takes over turn away publishes that need a confirm.
+     * Makes the queues that no other node will take over refuse publishes that need a confirm, because the node is
+     * shutting down.
      *
      * @return completed when all earlier ones are confirmed; another node would send an unconfirmed one again
      */
@@ -304,7 +305,10 @@ public final class QueueRegistry {
         return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Asks each queue, by its id, up to where it has delivered: {@link MessageQueue#noteSeen}. */
+    /**
+     * Asks each queue for the position up to which it may have delivered, and returns the answers by store id. See
+     * {@link MessageQueue#noteSeen}.
+     */
     public Map<Long, CompletableFuture<Long>> noteSeen() {
         Map<Long, CompletableFuture<Long>> seen = new HashMap<>();
         local.forEach((id, queue) -> seen.put(id, queue.noteSeen()));
@@ -316,7 +320,7 @@ public final class QueueRegistry {
         isExpirySuspended = true;
     }
 
-    /** Each queue's {@code x-expires} counts from now. */
+    /** Lets unused queues expire again. Each queue's {@code x-expires} counts from now. */
     public void resumeExpiry() {
         isExpirySuspended = false;
         local.values().forEach(RunningQueue::renewLease);
@@ -341,7 +345,7 @@ public final class QueueRegistry {
         defaultDeliveryLimit = limit < 0 ? Integer.MAX_VALUE : limit;
     }
 
-    /** {@link Integer#MAX_VALUE}: no limit. */
+    /** The default delivery limit of quorum queues; {@link Integer#MAX_VALUE} if there is none. */
     public int defaultDeliveryLimit() {
         return defaultDeliveryLimit;
     }
@@ -355,7 +359,10 @@ public final class QueueRegistry {
         events.accept(queue, event);
     }
 
-    /** Writes every persistent message at once, without waiting for a quick acknowledgement. Before clients connect. */
+    /**
+     * Makes queues write every persistent message at once, without waiting for a quick acknowledgement. Call it before
+     * clients connect.
+     */
     public void disableWriteBehind() {
         writeBehinds.forEach(WriteBehind::disable);
     }

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** The state of replication on one node, for operators. Any thread; the values may be a moment old. */
 public interface ReplicationStatus {
-    /** That of a node without a cluster. */
+    /** The status of a node without a cluster. */
     ReplicationStatus NONE = new ReplicationStatus() {
         @Override
         public List<Follower> followers(QueueRecord queue) {
@@ -24,7 +24,9 @@ public interface ReplicationStatus {
         }
     };
 
-    /** What a leader is doing with a follower. Whether the follower is in sync is a fact of the catalog. */
+    /**
+     * What a leader is doing with a follower. Whether the follower is in sync is recorded separately, in the catalog.
+     */
     enum State {
         /** The leader cannot reach it, or it has not answered yet. */
         DISCONNECTED,

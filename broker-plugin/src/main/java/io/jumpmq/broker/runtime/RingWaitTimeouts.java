@@ -17,15 +17,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The clock and the catalog commands of one watcher of {@linkplain RingWait ring waits}. It runs on that watcher's
- * loop.
+ * Measures the timeouts of {@linkplain RingWait ring waits}, and proposes the catalog commands that end them. Each
+ * watcher of ring waits has its own instance, which runs on its loop.
  *
- * <p>Timeouts in a chain of waits do not add up. The first ends only the waits for its own queue, so that the healthy
- * queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first message, and a
- * second timeout ends the rest of the chain.
+ * <p>Timeouts in a chain of waits do not add up. The first timeout ends only the waits for its own queue, so that the
+ * healthy queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first
+ * message, and a second timeout ends the rest of the chain.
  */
 public final class RingWaitTimeouts {
-    /** A longer time between two polls is a pause of this node, and counts towards no timeout. */
+    /**
+     * The most that one interval between polls adds to the clock. A longer interval means that this node was paused.
+     */
     private static final long PAUSE_MILLIS = 1_000;
 
     /** Why a queue does not settle the messages that others wait for. */
@@ -52,7 +54,10 @@ public final class RingWaitTimeouts {
         return clock;
     }
 
-    /** Begins a poll. The time since the last one counts only if the watcher has been polling. */
+    /**
+     * Advances the clock at the start of a poll. The time since the last poll is added only if the watcher has been
+     * polling and the catalog is reachable.
+     */
     public void advance(boolean wasPolling) {
         boolean counts = wasPolling && !context.commands().isCutOff();
         clock += counts ? Math.min(loop.nowMillis() - polledMillis, PAUSE_MILLIS) : 0;
@@ -60,8 +65,8 @@ public final class RingWaitTimeouts {
     }
 
     /**
-     * The timeout of a wait, or 0 for none. A wait outlasts its ring's deletion, and the policy that made the ring
-     * ordered.
+     * The timeout of a wait, or 0 for none. The default applies if the ring was deleted or is no longer ordered, since
+     * a wait outlasts both.
      */
     public static long timeoutMillis(VirtualHost vhost, RingWait ringWait) {
         ExchangeRecord ring = vhost.exchange(ringWait.exchange());
@@ -70,8 +75,8 @@ public final class RingWaitTimeouts {
     }
 
     /**
-     * Ends a queue's oldest wait if it is overdue, and with it the following ones of the same ring that are not
-     * chained.
+     * Ends a queue's oldest wait if it is overdue. The queue's following waits on the same ring end with it, unless
+     * they depend on another queue's wait.
      */
     public void check(VirtualHost vhost, QueueRecord losing, RingWait first, Obstacle obstacle, long since) {
         long timeout = timeoutMillis(vhost, first);

@@ -7,8 +7,8 @@ package io.jumpmq.broker.runtime;
  * @param readMessages the most messages in one read for a catch-up or a resumption
  * @param readBytes the most bytes in such a read
  * @param catchUpBytes how much of a catch-up may be in flight on a lane
- * @param laneBytes with this much unflushed on a lane, a follower that is not awaited gets no more new messages and
- *     catches up later. With half of it, publishers to queues that await the follower pause
+ * @param laneBytes with this much unflushed on a lane, a follower that confirms do not wait for gets no more new
+ *     messages, and catches up later. With half of it, publishers pause if their confirms wait for that follower
  * @param publishBytes the credit window of a loop with a clustered queue
  */
 public record TransferLimits(int readMessages, int readBytes, int catchUpBytes, int laneBytes, int publishBytes) {

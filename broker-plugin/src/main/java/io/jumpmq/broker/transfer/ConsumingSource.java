@@ -25,7 +25,7 @@ public final class ConsumingSource implements Transfer.Source, Subscriber {
     private final QueuePort port;
     private final Subscription terms;
 
-    /** Null before the start and after the stop. */
+    /** The transfer that receives the deliveries; null before the start and after the stop. */
     private @Nullable Transfer transfer;
 
     private long consumer;

@@ -25,8 +25,8 @@ public final class WriteBehindLog implements MessageLog {
     private final WriteBehind shared;
 
     /**
-     * The held messages by position, after all that the log has. The first is still needed, but later ones may have
-     * been consumed.
+     * The held messages by position. They all follow the messages in the log. The first is unconsumed, but later ones
+     * may have been consumed.
      */
     private final ArrayDeque<Held> held = new ArrayDeque<>(0);
 
@@ -36,7 +36,7 @@ public final class WriteBehindLog implements MessageLog {
     /** How long messages stay in the queue, on average. */
     private long stayNanos = NONE;
 
-    /** Consumers have stalled if the timed message stays this long. */
+    /** Consumers count as stalled if the timed message stays in the queue this long. */
     private long stallNanos;
 
     private boolean isWatched;
@@ -142,7 +142,10 @@ public final class WriteBehindLog implements MessageLog {
         }
     }
 
-    /** Writes all held messages if one is due, since that costs no more flushes. Returns whether it still holds any. */
+    /**
+     * Writes all held messages if one is due, since writing the others too needs no extra flush. Returns whether any
+     * are still held.
+     */
     boolean tick(long now) {
         for (Held message : held) {
             if (message.entry.logged() && now - message.dueAt >= 0) {
@@ -154,13 +157,13 @@ public final class WriteBehindLog implements MessageLog {
         return isWatched;
     }
 
-    /** Holds nothing back from now on. */
+    /** Writes the held messages, and holds nothing back from now on. */
     public void stop() {
         isStopped = true;
         caughtUp();
     }
 
-    /** Writes the held messages that are still needed, and returns the log. */
+    /** Writes the held messages that have not been consumed, and returns the wrapped log. */
     private MessageLog caughtUp() {
         while (!held.isEmpty()) {
             Held first = held.remove();

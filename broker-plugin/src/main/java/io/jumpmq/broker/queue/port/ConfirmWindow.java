@@ -6,11 +6,11 @@ import java.util.Arrays;
  * The publisher confirms of one channel: which sequence numbers are settled, and which of those were sent to the
  * client.
  *
- * <p>Settled numbers are coalesced: the unbroken run from the oldest open number on as one basic.ack(multiple), those
- * beyond an open number one by one, so that a slow queue delays no other queue's confirms.
+ * <p>Consecutive settled numbers from the oldest onwards are sent as one basic.ack with {@code multiple}. Those beyond
+ * a number that is still open are sent one by one, so that a slow queue delays no other queue's confirms.
  */
 public final class ConfirmWindow {
-    /** How confirms leave: as basic.ack and basic.nack. */
+    /** Sends confirms to the client, as basic.ack and basic.nack. */
     public interface Output {
         void ack(long sequenceNumber, boolean multiple);
 
@@ -118,7 +118,10 @@ public final class ConfirmWindow {
         return kept;
     }
 
-    /** The run may span confirms that were already sent: "multiple" covers only outstanding numbers. */
+    /**
+     * Sends one basic.ack for {@code count} consecutive confirms. The range may span confirms that were already sent,
+     * since {@code multiple} covers only outstanding numbers.
+     */
     private static void tellRun(long last, int count, Output output) {
         if (count > 0) {
             output.ack(last, count > 1);

@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.stats.QueueStat;
  * @param ifUnused only if it has no consumer
  * @param ifEmpty only if no message is ready or waits to be dead-lettered
  * @param ifDrained only if it is empty and no delivery waits for its acknowledgement
- * @param user who asks for it
+ * @param user the user who requests the deletion
  */
 public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained, String user) {
     /** A request without conditions. */
@@ -22,7 +22,10 @@ public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained
         return new DeleteRequest(ifUnused, ifEmpty, ifEmpty || ifDrained, user);
     }
 
-    /** The result if a queue in this state is deleted at once, or the refusal if it fails a condition. */
+    /**
+     * Checks the request's conditions against a queue's state. Returns the result of a successful deletion, or the
+     * refusal.
+     */
     public DeleteResult check(QueueStat stat, int unacknowledged, boolean isMoving) {
         if (ifUnused && stat.consumers() > 0) {
             return DeleteResult.failed(Status.IN_USE, "");

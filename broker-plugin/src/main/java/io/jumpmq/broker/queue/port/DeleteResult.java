@@ -12,7 +12,7 @@ public record DeleteResult(Status status, int messages, String cause) {
         DELETED,
         IN_USE,
         NOT_EMPTY,
-        /** Messages may still be in flight from its previous node. */
+        /** The queue is moving between nodes, so messages may still be in flight from its previous node. */
         MOVING,
         /** The catalog refused the change, and the queue is open again. */
         NO_QUORUM,

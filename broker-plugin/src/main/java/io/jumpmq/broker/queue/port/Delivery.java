@@ -6,10 +6,10 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One delivery of a message, as an immutable value. Its queue identifies it by position and attempt, and so ignores the
- * settlement of an attempt that it has taken back.
+ * One delivery of a message, as an immutable value. Its queue identifies it by position and attempt number, and so
+ * ignores a late settlement of a delivery that it has already requeued.
  *
- * @param position its place among all messages of its queue, in the order of publishing
+ * @param position the message's sequence number in its queue
  * @param attempt differs for each delivery that needs a settlement; 0 if it needs none
  * @param acquiredCount how often the message was delivered and requeued before, as far as its queue remembers; or
  *     {@link #POSSIBLY_ACQUIRED}
@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param bucket its bucket in an elastic queue; otherwise {@link #NO_BUCKET}
  */
 public record Delivery(Message message, long position, int attempt, int acquiredCount, int deliveryCount, int bucket) {
-    /** It may have been delivered before a crash or a failover. That marks it as redelivered, and counts nothing. */
+    /**
+     * The {@code acquiredCount} of a message that may have been delivered before a crash or a failover. It is marked as
+     * redelivered, but no delivery is counted.
+     */
     public static final int POSSIBLY_ACQUIRED = -1;
 
     public static final int NO_BUCKET = LogListener.Stored.NO_BUCKET;
@@ -38,7 +41,7 @@ public record Delivery(Message message, long position, int attempt, int acquired
         return deliveryCount == 0 && acquiredCount > 0 ? null : Long.valueOf(deliveryCount);
     }
 
-    /** How often it is known to have come back. */
+    /** How many times the message is known to have been requeued. */
     public int returns() {
         return Math.max(acquiredCount, deliveryCount);
     }
@@ -51,7 +54,7 @@ public record Delivery(Message message, long position, int attempt, int acquired
         return message.hasReleasableBody() ? with(message.withoutBody()) : this;
     }
 
-    /** The same attempt, with another form of its message. */
+    /** A copy of this delivery with a modified message. */
     public Delivery with(Message form) {
         return new Delivery(form, position, attempt, acquiredCount, deliveryCount, bucket);
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param left the number of messages that are still ready
  */
 public record Fetched(@Nullable Delivery delivery, int left) {
-    /** Unacknowledged deliveries leave no memory for the next message. */
+    /** The result when unacknowledged deliveries leave no memory for the next message. */
     public static final Fetched OUT_OF_MEMORY = new Fetched(null, -1);
 
     /** Throws an {@link AmqpException} if this is {@link #OUT_OF_MEMORY}. */

@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
  * The operations by which operators inspect and control a queue's keys while consumers run. Any loop of the leader's
  * node may call them.
  *
- * <p>In a plain queue the key is the routing key, and it finds only failing messages and an unacknowledged head.
+ * <p>In a plain queue the key is the routing key, and the operations find only failing messages and the oldest
+ * unacknowledged message.
  */
 public interface KeyOperations {
-    /** Stands for the position of whichever message is the key's first. */
+    /** The {@code ifPosition} that matches the key's first message at any position. */
     long ANY_POSITION = -1;
 
     /** A key counts as stuck once a delivery has been unacknowledged for this long. */
@@ -28,9 +29,9 @@ public interface KeyOperations {
 
     /** What an operator does to a key. */
     enum Action {
-        /** Ends the delay, or the pause at the delivery limit. */
+        /** Ends the key's retry delay, or its pause at the delivery limit. */
         RETRY,
-        /** Delivers no more of the key, which need not have messages yet. Repeating it is harmless. */
+        /** Stops deliveries of the key, even if it has no messages yet. Repeating it is harmless. */
         PAUSE,
         /** Ends any pause. */
         RESUME,
@@ -78,6 +79,6 @@ public interface KeyOperations {
      */
     void act(Loop from, Action action, byte[] key, long ifPosition, Receiver<QueueReply<Outcome>> answer);
 
-    /** Any thread; the values may be a moment old. */
+    /** Returns the statistics of stuck keys. Any thread may call it, and the values may be slightly stale. */
     StuckFigures figures();
 }

@@ -5,48 +5,58 @@ import io.jumpmq.broker.loop.Receiver;
 import java.util.List;
 
 /**
- * One leader of a queue, as an {@link Origin} that outlives it sees it. Calls from one loop take effect in order.
+ * The interface of one leader of a queue, for an {@link Origin}, which may outlive that leader. Calls from one loop
+ * take effect in order.
  *
- * <p>A leader that has resigned first cancels its consumers with {@link Subscriber.Cancellation#QUEUE_MOVED}. From then on it
- * answers publishes with {@link PublishOutcome#UNREACHABLE}, subscriptions with {@link ConsumeOutcome#QUEUE_UNREACHABLE}, and
- * requests, waiting gets among them, with {@link QueueReply.NotLeader}. It ignores settlements and credit, and still answers {@link
- * #unsubscribe} and {@link #close}. Work that it began and cannot finish ends with {@link PublishOutcome#UNKNOWN} or {@link
- * QueueReply.Unreachable}.
+ * <p>A leader that has resigned first cancels its consumers with {@link Subscriber.Cancellation#QUEUE_MOVED}. From then
+ * on it answers publishes with {@link PublishOutcome#UNREACHABLE}, subscriptions with {@link
+ * ConsumeOutcome#QUEUE_UNREACHABLE}, and requests, including waiting gets, with {@link QueueReply.NotLeader}. It
+ * ignores settlements and credit, and still answers {@link #unsubscribe} and {@link #close}. Work that it began and
+ * cannot finish ends with {@link PublishOutcome#UNKNOWN} or {@link QueueReply.Unreachable}.
  */
 public interface LeaderPort extends QueuePort {
     /**
-     * Attaches an origin, which sends nothing more until the answer. It resumes before its first numbered publish, after each failure,
-     * and at any other time; consumers that it has here stay unless they are {@linkplain Resumption#replaced replaced}.
+     * Attaches an origin, which sends nothing more until the answer. An origin resumes before its first numbered
+     * publish and after each failure, and may resume at any other time. Its existing consumers at this leader stay
+     * unless they are {@linkplain Resumption#replaced replaced}.
      *
-     * <p>Before answering an origin for the first time, the leader reads that origin's last {@code Stamp} from the live messages at or
-     * above {@link Resumption#resendFrom}. It keeps the stamp for as long as it leads.
+     * <p>Before answering an origin for the first time, the leader reads that origin's last {@code Stamp} from the live
+     * messages at or above {@link Resumption#resendFrom}. It keeps the stamp for as long as it leads.
      *
-     * <p>A claim is void if its message is gone, is out with another consumer, or is claimed from a later epoch; if its epoch is below
-     * the replica set's restart epoch; or if the replica set names another incarnation as leader. A granted claim makes the message an
-     * unsettled delivery, and does not raise its delivery count.
+     * <p>A claim is void if its message is gone, is held by another consumer, or is claimed from a later epoch; if its
+     * epoch is below the replica set's restart epoch; or if the replica set names another incarnation as leader. A
+     * granted claim makes the message an unsettled delivery, and does not raise its delivery count.
      *
-     * <p>Every loop of every node resumes, if only with nothing, when a new epoch begins; not when a queue is declared.
-     * A leader that follows another one delivers nothing, and answers no get or drain, until the loops of all live
-     * nodes have resumed.
+     * <p>When a new leader epoch begins, every loop of every node resumes, even if it has no consumers or claims. This
+     * does not happen when a queue is declared. A leader that follows another one delivers nothing, and answers no get
+     * or drain, until the loops of all live nodes have resumed.
      */
     void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer);
 
     /**
-     * Takes a message at most once, and answers with {@link Publication#answer}. By its number and the origin's last stamp, it is:
+     * Enqueues a message at most once, and answers with {@link Publication#answer}. The leader compares the publish's
+     * number with the origin's last stamp:
      *
      * <ul>
-     *   <li>above the stamp's number, and {@linkplain NumberedPublish#isStale stale}: returned as {@link PublishOutcome#STALE};
-     *   <li>else, above the stamp's number: enqueued or refused; marked as redelivered if it was {@linkplain NumberedPublish#resent resent};
-     *   <li>else, still in the queue or above the stamp's refused number: accepted once the log is safe;
-     *   <li>else: refused.
+     * <li>If the number is higher and the publish is {@linkplain NumberedPublish#isStale stale}, the answer is {@link
+     *     PublishOutcome#STALE}.
+     * <li>Otherwise, if the number is higher, the message is enqueued or refused. It is marked as redelivered if it was
+     *     {@linkplain NumberedPublish#resent resent}.
+     * <li>Otherwise, if the message is still in the queue or its number is above the stamp's refused number, it is
+     *     accepted once the log is safe.
+     * <li>Otherwise it is refused.
      * </ul>
      *
-     * {@link PublishOutcome#UNREACHABLE} means that this attempt had no effect. It is the answer for an origin that has not resumed, and,
-     * once given, for all later publishes of that origin until it resumes again: a gap would count as a consumed message.
+     * <p>{@link PublishOutcome#UNREACHABLE} means that this attempt had no effect. It is the answer for an origin that
+     * has not resumed. Once given, it is also the answer to all later publishes of that origin until it resumes again,
+     * because a gap in the numbers would be mistaken for a consumed message.
      */
     void publish(Loop from, NumberedPublish publish);
 
-    /** Answers when everything that this loop sent before is safe, with a position below which no later publish will be. */
+    /**
+     * Answers once everything that this loop sent before is safe. The answer is a lower bound for the positions of
+     * later publishes.
+     */
     void checkpoint(Loop from, Receiver<QueueReply<Long>> answer);
 
     /** Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced or closed. */
@@ -58,12 +68,15 @@ public interface LeaderPort extends QueuePort {
     /** Settles all deliveries of a holder. Only on the leader's node. */
     default void settleAll(Loop from, Settlement how, DeliveryHolder holder) {}
 
-    /** The origin has resumed. Until it detaches, a remote leader may answer to its ledger, not to each publication. */
+    /**
+     * Registers the ledger of an origin that has resumed. Until the origin detaches, a remote leader may report
+     * outcomes to that ledger instead of to each publication.
+     */
     default void attach(Loop from, PublishLedger ledger) {}
 
-    /** The origin has dropped a message because this leader was unreachable. For the statistics of the link. */
+    /** Counts a message that the origin has dropped because this leader was unreachable, for the link's statistics. */
     default void countDrop() {}
 
-    /** The origin sends nothing more before it resumes: frees what connects it to this leader. */
+    /** Frees the origin's connection to this leader. The origin sends nothing more until it resumes. */
     default void detach(Loop from) {}
 }

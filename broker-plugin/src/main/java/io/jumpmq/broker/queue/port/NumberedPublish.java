@@ -4,7 +4,7 @@ package io.jumpmq.broker.queue.port;
  * A publish that its origin keeps until it is answered, and sends again after losing the leader or the lane to it.
  *
  * @param origin the {@link Origin#id}
- * @param number from 1, rising for each origin and queue; gaps are allowed
+ * @param number its sequence number among this origin's publishes to this queue, starting at 1; gaps are allowed
  * @param resent whether an earlier attempt may have reached a leader
  * @param awaitsSafety whether the answer waits until the message is safe, and not just enqueued
  * @param isStale whether a router has sent it by an outdated route

@@ -99,7 +99,7 @@ public final class Publication {
         return retriesRefusal;
     }
 
-    /** The catalog version by which it was routed. It may change between attempts. */
+    /** The catalog version by which the message was routed. It may change between attempts. */
     public RouteVersion route() {
         return route;
     }
@@ -110,17 +110,20 @@ public final class Publication {
         return this;
     }
 
-    /** Whether a queue that has not accepted the message may still have delivered it, before a failover. */
+    /**
+     * Whether the message is resent after a failover, so that a queue may have delivered it without having confirmed
+     * it.
+     */
     public boolean isResent() {
         return isResent;
     }
 
-    /** See {@link #isResent}. On the publisher's loop. */
+    /** Sets {@link #isResent}. Call it on the publisher's loop. */
     public void markResent() {
         isResent = true;
     }
 
-    /** Whether it was made for at least one queue that has not answered. */
+    /** Whether at least one queue has yet to answer. */
     public boolean hasQueues() {
         return open > 0;
     }
@@ -130,7 +133,7 @@ public final class Publication {
         return isInSomeQueue;
     }
 
-    /** One queue answers, from this loop. Each does so once. */
+    /** Sends one queue's answer from the given loop to the publisher's loop. Each queue calls it once. */
     public void answer(Loop from, PublishOutcome outcome) {
         Receiver<Publication> answer = switch (outcome) {
             case ACCEPTED -> ACCEPTED;
@@ -153,7 +156,7 @@ public final class Publication {
         }
     }
 
-    /** Settles it at once, in place of the answers of its queues. On the publisher's loop. */
+    /** Settles the publication at once, without waiting for answers from queues. Call it on the publisher's loop. */
     public void settle(PublishOutcome outcome, boolean isTaken) {
         isInSomeQueue = isTaken;
         settlement.settled(this, outcome);

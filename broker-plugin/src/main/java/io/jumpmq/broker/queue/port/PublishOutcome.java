@@ -16,12 +16,18 @@ public enum PublishOutcome {
     /** A queue cannot be reached, and does not have the message. */
     UNREACHABLE,
 
-    /** Its route has changed since it was sent, and the queue does not have it. Its fence sends it again. */
+    /**
+     * The message's route has changed since it was sent, and the queue does not have it. The publisher's fence sends it
+     * again.
+     */
     STALE,
     /** The link to a queue was lost before it answered: the queue may or may not have the message. */
     UNKNOWN;
 
-    /** How the message is counted if its publisher does not learn of this outcome; null: it was not dropped. */
+    /**
+     * The reason under which the message is counted as dropped if its publisher does not learn of this outcome; null if
+     * it was not dropped.
+     */
     public @Nullable DropReason dropReason() {
         return switch (this) {
             case ACCEPTED -> null;

@@ -35,7 +35,7 @@ public interface QueuePort extends CreditSource {
     /** Takes a message, and answers with {@link Publication#answer}. */
     void publish(Loop from, Publication publication);
 
-    /** Whether it runs on this node, whose alarms then block its publishers. */
+    /** Whether the queue runs on this node, so that this node's resource alarms block its publishers. */
     boolean isHere();
 
     /** The alarm of another node that blocks publishers to this queue, or empty. Any thread. */
@@ -107,8 +107,8 @@ public interface QueuePort extends CreditSource {
      * @param unsettled these count as the deliveries of a worker that has died, unless the broker has interrupted it.
      *     Deliveries that return for another reason are settled right after this call, and other consumers wait for
      *     those too
-     * @param closed receives the number of requeued messages after this and any auto-delete, or once the outcome is
-     *     unknown
+     * @param closed receives the number of requeued messages once this call and any resulting auto-delete have
+     *     finished, or once the outcome is unknown
      */
     void close(Loop from, List<Long> consumers, List<Delivery> unsettled, ConsumerExit exit, Receiver<Integer> closed);
 
@@ -141,12 +141,18 @@ public interface QueuePort extends CreditSource {
         stat(from, answer);
     }
 
-    /** Describes the members and buckets of an elastic queue that runs on this node. Any other queue is unreachable for this. */
+    /**
+     * Describes the members and buckets of an elastic queue that runs on this node. Any other queue answers with {@link
+     * QueueReply.Unreachable}.
+     */
     default void snapshot(Loop from, Receiver<QueueReply<ElasticSnapshot>> answer) {
         from.send(from, answer, new QueueReply.Unreachable<>());
     }
 
-    /** The statistics of an elastic queue that runs on this node; null for any other queue. Any thread; a moment old. */
+    /**
+     * The statistics of an elastic queue that runs on this node; null for any other queue. Any thread may call it, and
+     * the values may be slightly stale.
+     */
     default @Nullable ElasticFigures elasticFigures() {
         return null;
     }
@@ -167,7 +173,10 @@ public interface QueuePort extends CreditSource {
      */
     QueueFigures figures();
 
-    /** This node's publishes that wait for the leader; none for a local queue. Any thread; some seconds old. */
+    /**
+     * This node's publishes that wait for the leader; none for a local queue. Any thread may call it, and the values
+     * may be some seconds old.
+     */
     default QueueLag lag() {
         return QueueLag.NONE;
     }

@@ -8,8 +8,8 @@ import java.util.stream.IntStream;
 /**
  * A leader's answer to a {@link Resumption}.
  *
- * @param epoch the leader's
- * @param nextPosition no later publish gets a lower position
+ * @param epoch the leader epoch
+ * @param nextPosition a lower bound for the positions of later publishes
  * @param consumers the number of each resumed consumer, or {@link #REFUSED} if exclusive use excludes it
  * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #GONE} or {@link #REFUSED}
  * @param bucketOnly the indexes of the claims that {@linkplain #holdsBucketOnly only hold a bucket}
@@ -21,7 +21,7 @@ public record Resumed(
     /** The claim is void because the queue no longer has the message. */
     public static final int GONE = -1;
 
-    /** An answer with the leader's own attempts. */
+    /** Creates an answer on the leader, where {@code bucketOnly} can be derived from the attempt numbers. */
     public Resumed(long epoch, long nextPosition, List<Long> consumers, List<Integer> attempts) {
         this(
                 epoch,
@@ -40,8 +40,8 @@ public record Resumed(
     }
 
     /**
-     * Whether a leader's attempt only holds a bucket, because the elastic queue does not have the message. It is settled and claimed
-     * like any other, but the message may be published and delivered again.
+     * Whether an attempt number only holds a bucket, because the elastic queue does not have the message. Such a
+     * delivery is settled and claimed like any other, but the message may be published and delivered again.
      */
     public static boolean holdsBucketOnly(int attempt) {
         return attempt < GONE;

@@ -4,25 +4,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an origin brings to a leader: its consumers, the deliveries that they hold, and where its unanswered publishes may be.
+ * What an origin registers with a leader: its consumers, the deliveries that they hold, and where its unanswered
+ * publishes may be in the log.
  *
- * @param resendFrom no publish that will be resent has a lower position; {@link #NO_RESENDS} if none will be
- * @param consumers to subscribe. Each starts with a full output window and without credit, which follows the answer
- * @param claims in no order
- * @param replaced what this origin left at this same leader when its lane broke
+ * @param resendFrom a lower bound for the positions of the publishes that will be resent; {@link #NO_RESENDS} if there
+ *     are none
+ * @param consumers the consumers to subscribe. Each starts with a full output window and without credit, which follows
+ *     the answer
+ * @param claims the deliveries that the origin holds, in no particular order
+ * @param replaced the consumers and deliveries that this origin left at this same leader when its lane broke
  */
 public record Resumption(
         Origin origin, long resendFrom, List<Consumer> consumers, List<Claim> claims, Replaced replaced) {
     public static final long NO_RESENDS = Long.MAX_VALUE;
 
     /**
-     * A consumer that a leader accepted earlier. Among the resumed consumers of one priority, the single active consumer is the one
-     * with the highest {@code servedEpoch}; the others wait in the order of {@code subscribedMillis}.
+     * A consumer that a leader accepted earlier. Among the resumed consumers of one priority, the single active
+     * consumer is the one with the highest {@code servedEpoch}; the others wait in the order of {@code
+     * subscribedMillis}.
      *
      * @param subscriber receives everything but {@link Subscriber#subscribed}, after the answer to the resumption
      * @param servedEpoch the epoch of its last delivery; -1 if it had none
      * @param subscribedMillis when it first subscribed, by its node's wall clock
-     * @param replaces its number among {@link Replaced#consumers}, or 0. It stays active if that consumer is
+     * @param replaces the number of the suspended consumer in {@link Replaced#consumers} that it replaces, or 0. It
+     *     stays active if that consumer was active
      */
     public record Consumer(
             Subscription terms, Subscriber subscriber, long servedEpoch, long subscribedMillis, long replaces) {}
@@ -36,7 +41,10 @@ public record Resumption(
      * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
      */
     public record Claim(long epoch, long position, int consumer, int bucket) {
-        /** The message was fetched, deferred or finally settled, or its consumer has left. */
+        /**
+         * The {@code consumer} of a message that was fetched, deferred, acknowledged or rejected, or whose consumer has
+         * left.
+         */
         public static final int NO_CONSUMER = -1;
 
         /** A claim without a bucket. */
@@ -46,9 +54,9 @@ public record Resumption(
     }
 
     /**
-     * {@linkplain LeaderPort#suspend Suspended} consumers, by this leader's numbers, and the unsettled deliveries of
-     * their lane. The consumers leave without deleting an auto-delete queue. Claimed deliveries stay unsettled, and the
-     * others are released.
+     * The {@linkplain LeaderPort#suspend suspended} consumers of a broken lane, by this leader's numbers, and that
+     * lane's unsettled deliveries. The consumers leave without deleting an auto-delete queue. Claimed deliveries stay
+     * unsettled, and the others are released.
      *
      * @param deliveries the deliveries that the queue has not recorded under the holder
      */

@@ -5,16 +5,20 @@ package io.jumpmq.broker.queue.port;
  *
  * @param epoch the queue's epoch in that catalog, if the message passed an ordered ring; else {@link #CURRENT}
  * @param routedAt the log entry up to which a router had applied the catalog, or {@link #CURRENT} or {@link #STALE}
- * @param round identifies publishes of a router's loop that must stay in order: after refusing one, a node refuses all
+ * @param round identifies a series of publishes from a router's loop that must stay in order. Once a node has refused
+ *     one of them, it refuses all later ones
  */
 public record RouteVersion(long epoch, long routedAt, long round) {
     /** The route needs no check. */
     public static final long CURRENT = Long.MAX_VALUE;
 
-    /** An earlier publish of the round was refused. This one must not overtake it after a failover. */
+    /**
+     * The {@code routedAt} of a publish after an earlier one of its round was refused. It must not overtake that one
+     * after a failover.
+     */
     public static final long STALE = -1;
 
-    /** The round of a node's publishes. */
+    /** The {@code round} of publishes that come from a node, and not from a router. */
     public static final long NO_ROUND = 0;
 
     /** The version of a publish that cannot be routed again. */

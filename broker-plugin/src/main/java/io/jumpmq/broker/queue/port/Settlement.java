@@ -27,14 +27,17 @@ public enum Settlement {
     NACK,
     /** Its consumer gives it back and says that it has not failed. It may be delayed. */
     RETURN,
-    /** Its worker died and had no other delivery, so it has failed. */
+    /** The consumer's channel closed while it held only this delivery, so the message counts as failed. */
     ABANDON,
-    /** Its worker died with several deliveries, of which any may be the cause. */
+    /** The consumer's channel closed while it held several deliveries, any of which may have crashed the worker. */
     SUSPECT,
     /** As {@link #SUSPECT}, for the one of those deliveries that is the most likely cause. */
     PRIME_SUSPECT;
 
-    /** Whether a message that returns in this way has failed. A queue may first try a suspect alone. */
+    /**
+     * Whether a message that is requeued in this way counts as failed. A queue may first deliver a suspect alone to
+     * find out.
+     */
     public boolean isFailure(RetrySettings retry) {
         return this == NACK ? retry.countsNacks() : this == REQUEUE || isDeathOfWorker();
     }

@@ -25,13 +25,16 @@ public interface Subscriber {
     /** An AMQP 1.0 drain request has ended, and has cancelled this much unused credit. */
     void creditReturned(int count);
 
-    /** The deliveries after this call need credit, or no longer do. */
+    /** Reports whether the deliveries after this call need credit. */
     void creditRequired(boolean required);
 
     /** The consumer gets no more deliveries. Earlier ones may still be settled, without effect. */
     void cancelled(Cancellation why);
 
-    /** The holder of its deliveries; null if it returns them itself. Constant, and read on any thread. */
+    /**
+     * The holder under which the queue records its deliveries; null if the subscriber requeues them itself. The value
+     * is constant, and any thread may read it.
+     */
     default @Nullable DeliveryHolder holder() {
         return null;
     }

@@ -21,7 +21,7 @@ public record Subscription(
         int priority,
         MemberOptions member) {
 
-    /** Terms without member options. */
+    /** A subscription without member options. */
     public Subscription(String tag, boolean noAck, boolean exclusive, int prefetch, boolean needsCredit, int priority) {
         this(tag, noAck, exclusive, prefetch, needsCredit, priority, MemberOptions.DEFAULT);
     }

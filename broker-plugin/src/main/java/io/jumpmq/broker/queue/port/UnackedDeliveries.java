@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A channel's unacknowledged deliveries, by delivery tag. Tags are consecutive, so it is a ring buffer in which slots
- * may be emptied out of order. A few deliveries that stay while many others pass are moved to a map, so that its memory
- * follows the number of deliveries.
+ * may be emptied out of order. Old deliveries that stay unacknowledged while many later ones are settled move to a map,
+ * so that memory stays proportional to the number of deliveries.
  */
 public final class UnackedDeliveries<T> {
     /** Receives the removed deliveries. */
@@ -116,7 +116,7 @@ public final class UnackedDeliveries<T> {
     }
 
     /** Takes one delivery out; null when the tag is unknown or was settled before. */
-    @SuppressWarnings("unchecked") // Only add puts anything in.
+    @SuppressWarnings("unchecked") // Only values of type T are stored.
     public @Nullable T take(long tag) {
         if (tag < oldest) {
             T delivery = aside.remove(tag);

@@ -17,14 +17,14 @@ public final class KeyState {
     final long sinceMillis;
     boolean isPausedByOperator;
 
-    // The failing message. Its counts are here because paging it out loses them.
+    // The position of the failing message. Its counts are kept below, because paging it out loses them.
     long position = NO_MESSAGE;
     long dueMillis = NOT_DELAYED;
     int acquiredCount;
     int deliveryCount;
     int delays;
 
-    /** Whether its last return was no failure. */
+    /** Whether the message's last requeue did not count as a failure. */
     boolean isUncounted;
 
     KeyState(long id, byte[] key, long sinceMillis) {
@@ -43,7 +43,7 @@ public final class KeyState {
         return id;
     }
 
-    /** It may be {@linkplain #shortened shortened}. The caller must not change it. */
+    /** The key, which may be {@linkplain #shortened shortened}. The caller must not change it. */
     public byte[] key() {
         return key;
     }

@@ -48,7 +48,7 @@ final class PauseRecords {
     private final StateRecords records;
     private final boolean isDurable;
 
-    // By the key's id. A key may have both.
+    // The saved pauses by key id: here those by an operator, below those at the delivery limit. A key may have both.
     private final Map<Long, Saved> byOperator = new HashMap<>();
     private final Map<Long, Saved> atLimit = new HashMap<>();
 
@@ -57,7 +57,7 @@ final class PauseRecords {
         this.isDurable = isDurable;
     }
 
-    /** Makes the log agree with a key's state. */
+    /** Appends or deletes state records so that the log matches a key's pauses. */
     void update(KeyState state) {
         update(byOperator, state, state.isPausedByOperator, KeyState.NO_MESSAGE);
         update(atLimit, state, state.dueMillis == KeyState.AT_LIMIT, state.position);

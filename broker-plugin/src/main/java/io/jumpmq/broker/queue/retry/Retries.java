@@ -22,9 +22,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a returned message is delivered again, and remembers the keys that fail or are paused. It parks a key in
- * the {@link Backlog} exactly while the key is delayed or paused. The delivery limit pauses by a delay without an end.
- * Reasons: {@code docs/decisions/0018-retries.md}.
+ * Decides when a requeued message is delivered again, and remembers the keys that fail or are paused. A key is parked
+ * in the {@link Backlog} exactly while it is delayed or paused. A pause at the delivery limit is implemented as an
+ * endless delay. Reasons: {@code docs/decisions/0018-retries.md}.
  */
 public final class Retries {
     /** The memory of a stuck key, here and in the backlog, without its text. */
@@ -69,7 +69,8 @@ public final class Retries {
     // Messages.
 
     /**
-     * Counts a delivery that has come back, and restores its message. Returns false instead if the message must die.
+     * Counts a requeued delivery, and puts its message back into the backlog. Returns false instead if the message has
+     * exceeded the delivery limit and must be dead-lettered.
      *
      * @param wasFetched whether it went to a get, which is also how tools look at messages
      */
@@ -110,7 +111,10 @@ public final class Retries {
         return true;
     }
 
-    /** Delivering suspects alone costs throughput, which is wasted unless a failure has consequences. */
+    /**
+     * Whether {@linkplain Suspects suspects} are delivered alone. That costs throughput, so it is done only if a
+     * failure causes a delay or counts towards a delivery limit.
+     */
     private boolean triesSuspects(long deliveryLimit) {
         return settings.isolatesFailures() && (settings.retry().isEnabled() || deliveryLimit < Integer.MAX_VALUE);
     }
@@ -124,7 +128,10 @@ public final class Retries {
         return suspects;
     }
 
-    /** A key that waits for an earlier message keeps its delay. No delay lasts beyond the message's expiry. */
+    /**
+     * Delays a requeued message's key, or pauses it at the delivery limit. A key that is already delayed for an earlier
+     * message keeps that delay. No delay lasts beyond the message's expiry.
+     */
     private void delay(QueueEntry entry, boolean failed, boolean isAtLimit, long nowMillis) {
         KeyState state = stateOf(idOf(entry), ready.keyOf(entry.message()), nowMillis);
         if (!state.isDelayed() || entry.position() <= state.position) {
@@ -134,7 +141,7 @@ public final class Retries {
         }
     }
 
-    /** Lists a message that comes back again and again, for operators. */
+    /** Lists the key of a repeatedly requeued message as stuck, for operators. */
     private void noteRedelivery(QueueEntry entry, boolean failed, long nowMillis) {
         long id = idOf(entry);
         if (stuck.size() < KeyOperations.MAX_PARKED_KEYS || stuck.containsKey(id)) {
@@ -164,7 +171,7 @@ public final class Retries {
         }
     }
 
-    /** A message has left the queue, so its key need not wait for it. */
+    /** Forgets a message that has left the queue, so that its key no longer waits for it. */
     public void forget(QueueEntry entry) {
         suspects.forget(entry);
         KeyState state = failureOf(entry);
@@ -173,7 +180,7 @@ public final class Retries {
         }
     }
 
-    /** The same for all messages at certain positions. */
+    /** Forgets all messages whose positions match the predicate. */
     public void forget(LongPredicate hasLeft) {
         suspects.forget(hasLeft);
         stuck.values().stream()
@@ -251,7 +258,10 @@ public final class Retries {
         pauses.recovered(record);
     }
 
-    /** Applies those records, once the backlog has recovered. A pause at the limit ends if its message is gone. */
+    /**
+     * Applies the recovered pause records, once the backlog has recovered. A pause at the delivery limit ends if its
+     * message is gone.
+     */
     public void restorePauses() {
         for (PauseRecords.Pause pause : pauses.all()) {
             KeyState state = stateOf(pause.id(), pause.key(), pause.sinceMillis());
@@ -288,7 +298,9 @@ public final class Retries {
         save(state);
     }
 
-    /** Every delay and pause begins and ends here. */
+    /**
+     * Sets a key's delay and pause, and parks or unparks it in the backlog. Every delay and pause begins and ends here.
+     */
     private void apply(KeyState state, long dueMillis, boolean isPausedByOperator) {
         boolean wasParked = state.isParked();
         boolean wasPaused = state.isPaused();
@@ -307,7 +319,7 @@ public final class Retries {
         }
     }
 
-    /** Stores its pauses, and drops a key that is no longer stuck. */
+    /** Stores a key's pauses in the log, and forgets the key if it is no longer stuck. */
     private void save(KeyState state) {
         pauses.update(state);
         if (!state.isParked() && state.position == KeyState.NO_MESSAGE) {
@@ -339,7 +351,7 @@ public final class Retries {
         return footprint + suspects.footprint();
     }
 
-    /** Any thread; the values may be a moment old. */
+    /** Returns the statistics of stuck keys. Any thread may call it, and the values may be slightly stale. */
     public StuckFigures figures() {
         Backlog.Parked parked = ready.parked();
         return new StuckFigures(

@@ -15,14 +15,15 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the message that kills workers. Each delivery of a worker that dies is a suspect, and is next delivered alone:
- * its consumer gets nothing more until it has settled that one. A worker that now dies has only one delivery.
+ * Finds the message that crashes workers. Each delivery of a worker that dies is a <i>suspect</i>, and is next
+ * delivered alone in a <i>trial</i>: its consumer gets nothing more until it has settled that message. If the worker
+ * dies again, it holds only that delivery.
  *
- * <p>A worker may have other consumers, too. So the suspects that were alone in a second death go into a further round,
- * in which the whole queue has only one of them out at a time.
+ * <p>A worker may have other consumers, too. So suspects whose worker died during their trial go into a further round,
+ * in which the whole queue runs only one trial at a time.
  *
- * <p>A consumer that acknowledges in batches would never settle a single message, so its wait has a timeout. That grows
- * with each round, for messages that take long to kill their worker.
+ * <p>A consumer that acknowledges in batches would never settle a single message, so a trial has a timeout. The timeout
+ * grows with each round, for messages that take long to crash their worker.
  */
 public final class Suspects {
     /** The timeout of each round. */
@@ -48,7 +49,7 @@ public final class Suspects {
         Trial trial = Trial.NONE;
         long timeoutAtMillis;
 
-        /** Null unless it is out for a trial. */
+        /** The consumer in whose trial it is; null if there is none. */
         @Nullable QueueConsumer consumer;
 
         Suspect(long position) {
@@ -59,7 +60,10 @@ public final class Suspects {
     private final Consumer<QueueConsumer> resume;
     private final Map<Long, Suspect> byPosition = new HashMap<>();
 
-    /** The unsettled trials. One that has timed out stays, so that its consumer can fill a batch before the next. */
+    /**
+     * The unsettled trials, by consumer. One that has timed out stays here, so that its consumer can fill a batch
+     * before its next trial.
+     */
     private final Map<QueueConsumer, Suspect> trials = new HashMap<>();
 
     /** The trials that have not timed out. Their consumers are held back. */
@@ -67,7 +71,7 @@ public final class Suspects {
             new TreeSet<>(Comparator.<Suspect>comparingLong(suspect -> suspect.timeoutAtMillis)
                     .thenComparingLong(suspect -> suspect.position));
 
-    /** The only running trial beyond the first round. */
+    /** The one running trial of a round after the first; null if there is none. */
     private @Nullable Suspect retrial;
 
     /** The consumers that are held back until the {@link #retrial} ends, because they would start another. */
@@ -100,7 +104,7 @@ public final class Suspects {
         return true;
     }
 
-    /** A consumer has finished with a delivery, in whatever way. */
+    /** Ends a delivery's trial, if it has one, however the consumer has settled it. */
     public void endTrial(QueueEntry entry) {
         Suspect suspect = find(entry);
         if (suspect != null && suspect.consumer != null) {
@@ -148,7 +152,7 @@ public final class Suspects {
         return how == Settlement.PRIME_SUSPECT;
     }
 
-    /** The broker has taken a message back, so its trial has shown nothing. */
+    /** Discards the result of a trial, because the broker itself has requeued the message. */
     void released(QueueEntry entry) {
         Suspect suspect = find(entry);
         if (suspect != null) {
@@ -163,7 +167,7 @@ public final class Suspects {
         }
     }
 
-    /** A message has left the queue, or a consumer has survived it. */
+    /** Stops suspecting a message, because it has left the queue or a consumer has requeued it without dying. */
     void forget(QueueEntry entry) {
         Suspect suspect = byPosition.isEmpty() ? null : byPosition.remove(entry.position());
         assert suspect == null || suspect.consumer == null : "a trial outlasts its suspect";

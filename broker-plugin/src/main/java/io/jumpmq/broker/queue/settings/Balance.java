@@ -6,9 +6,9 @@ import java.util.Locale;
 
 /** How an elastic queue shares its buckets among its members: the values of {@code x-balance}. */
 public enum Balance {
-    /** The number of a member's buckets follows its weight. */
+    /** Each member's number of buckets is proportional to its weight. */
     KEYS,
-    /** Buckets move until a member's share of the messages follows its weight. */
+    /** Buckets move until each member's share of the messages is proportional to its weight. */
     LOAD,
     /** Buckets have no owners: any member with capacity gets the oldest bucket without a holder. */
     FREE,

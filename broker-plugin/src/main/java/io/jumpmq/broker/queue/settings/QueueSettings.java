@@ -105,8 +105,8 @@ public record QueueSettings(
     }
 
     /**
-     * Whether only a message's own failure counts against it. Other queues count as RabbitMQ's do: every delivery of a
-     * channel that its client closes or loses has failed.
+     * Whether the queue works out which delivery crashed a worker, and counts only that one as failed. Other queues
+     * count as RabbitMQ's do: every delivery of a channel that its client closes or loses has failed.
      */
     public boolean isolatesFailures() {
         return elastic != null || retry.isEnabled();

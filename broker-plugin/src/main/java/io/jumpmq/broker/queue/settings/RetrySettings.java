@@ -1,9 +1,10 @@
 package io.jumpmq.broker.queue.settings;
 
 /**
- * What a queue does with a message that a consumer gives back.
+ * What a queue does with a message that a consumer requeues.
  *
- * @param multiplier by which each delay exceeds the one before; {@link #LINEAR} if failures add {@code minMillis}
+ * @param multiplier the factor by which each delay exceeds the previous one; {@link #LINEAR} if each failure adds
+ *     {@code minMillis} instead
  * @param pausesAtLimit whether the delivery limit pauses a key instead of dead-lettering its message
  * @param failsNacks whether a nack with requeue is a failure even though retries are delayed
  */
@@ -12,7 +13,7 @@ public record RetrySettings(
     public static final double LINEAR = 0;
     public static final RetrySettings NONE = new RetrySettings(Type.DISABLED, 0, 0, LINEAR, false);
 
-    /** With RabbitMQ's rule for nacks. */
+    /** Settings with RabbitMQ's rule for nacks: under delayed retry, a nack with requeue is not a failure. */
     public RetrySettings(Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit) {
         this(type, minMillis, maxMillis, multiplier, pausesAtLimit, false);
     }
@@ -34,7 +35,11 @@ public record RetrySettings(
         return failsNacks || !isEnabled();
     }
 
-    /** Whether a message that has failed, or else was only returned, is delayed. */
+    /**
+     * Whether a requeued message is delayed.
+     *
+     * @param failed whether it has failed, and was not merely returned
+     */
     public boolean delays(boolean failed) {
         return isEnabled() && type != (failed ? Type.RETURNED : Type.FAILED);
     }

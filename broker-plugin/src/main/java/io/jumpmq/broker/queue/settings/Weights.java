@@ -5,11 +5,12 @@ import java.util.Collection;
 import java.util.OptionalInt;
 
 /**
- * The weights of an elastic queue's members: whole numbers, or fractions from 0.01 to 0.99. A weight is kept in an
- * {@code int}, a fraction as its negated hundredths, because the catalog's encoding cannot change.
+ * The weights of an elastic queue's members: whole numbers, or fractions from 0.01 to 0.99. A weight is stored in an
+ * {@code int}, because the catalog's encoding cannot change. A fraction is stored as a negative number of hundredths,
+ * so 0.25 is -25.
  *
- * <p>An assignment takes only whole numbers. So while a queue has a fraction, its <i>scale</i> is 100, and all weights
- * in its assignment are multiplied by that.
+ * <p>An assignment takes only whole numbers. So while a queue has a fractional weight, its <i>scale</i> is 100, and all
+ * weights in its assignment are multiplied by that.
  */
 public final class Weights {
     /** The valid weights, in words. */
@@ -39,7 +40,7 @@ public final class Weights {
         return weight < 0;
     }
 
-    /** An {@link Integer}, or a {@link Double} for a fraction. */
+    /** A weight as an {@link Integer}, or as a {@link Double} if it is a fraction. */
     public static Number valueOf(int weight) {
         return isFraction(weight) ? (Number) (-weight / (double) HUNDREDTHS) : (Number) weight;
     }

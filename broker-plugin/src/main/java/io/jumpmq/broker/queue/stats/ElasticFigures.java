@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * An elastic queue's statistics. The counters start when its leader does.
  *
- * @param members the present members, with those in their grace period
+ * @param members the number of present members, including those in their grace period
  * @param bucketsMoved how often a bucket went from one member to another
  * @param bucketsWaiting the buckets that an earlier owner still holds
  * @param waitingSinceMillis when the longest of these hand-overs began; {@link Long#MAX_VALUE} if none waits

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * How an elastic queue's recent messages are spread. The measurement starts when its leader does.
  *
- * @param byMember each member's share of the arrivals; of the deliveries if buckets have no owners. A member
- *     without any is left out
+ * @param byMember each member's share of the arrivals, or of the deliveries if buckets have no owners. A member without
+ *     any is left out
  * @param hotKeys the hottest first
  */
 public record ElasticLoad(Balance balance, Traffic traffic, Map<String, Double> byMember, List<HotKey> hotKeys) {

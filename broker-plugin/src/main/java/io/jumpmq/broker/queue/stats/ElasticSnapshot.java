@@ -89,7 +89,7 @@ public record ElasticSnapshot(
             double loadMoved,
             List<ElasticLoad.HotKey> hotKeys) {}
 
-    /** The bucket of a key that is a routing key or a text. */
+    /** The bucket of a key, which must be a routing key or a string value. */
     public Bucket locate(byte[] key) {
         return buckets.get(ElasticHash.bucket(key, buckets.size()));
     }
@@ -140,8 +140,9 @@ public record ElasticSnapshot(
     }
 
     /**
-     * The result if members leave one by one, then the weights change together, and then members of weight 1 join one by one. These are
-     * called {@code amq.new-1} and so on. The weight of a member that is not present moves nothing.
+     * Previews the assignment that results if members leave one by one, then the weights change together, and then
+     * members of weight 1 join one by one. The new members are called {@code amq.new-1} and so on. A weight for a
+     * member that is not present has no effect.
      *
      * @throws IllegalArgumentException if a member to remove is not present, or a weight is out of range
      */
@@ -186,7 +187,10 @@ public record ElasticSnapshot(
                 load.hotKeys().stream().filter(hot -> moved.get(hot.bucket())).toList());
     }
 
-    /** Applies the steps one by one, as members arrive. Many steps are grouped, because each reassignment visits all buckets. */
+    /**
+     * Applies the steps one by one, as if members came and went singly. More than {@link #MAX_REASSIGNMENTS} steps are
+     * applied in groups, because each reassignment visits all buckets.
+     */
     private static Assignment applied(Assignment before, List<Consumer<Assignment.Edit>> steps) {
         int group = (steps.size() + MAX_REASSIGNMENTS - 1) / MAX_REASSIGNMENTS;
         Assignment after = before;

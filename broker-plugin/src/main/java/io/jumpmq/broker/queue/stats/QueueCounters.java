@@ -121,7 +121,10 @@ public final class QueueCounters {
         evictedIds++;
     }
 
-    /** Records how many ids the deduplication window holds, and its length in effect. These two numbers can fall. */
+    /**
+     * Records how many ids the deduplication window holds, and its effective duration. Unlike the counters, these two
+     * numbers can fall.
+     */
     public void recordWindow(long idCount, long millis) {
         ids = idCount;
         windowMillis = millis;

@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.stats;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the leader of a retiring queue has got.
+ * The progress of a retiring queue's leader in moving its messages to other queues.
  *
  * @param moved the messages that this leader has moved
  * @param left the ready and unacknowledged messages

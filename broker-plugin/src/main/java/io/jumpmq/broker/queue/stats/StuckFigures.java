@@ -3,11 +3,12 @@ package io.jumpmq.broker.queue.stats;
 /**
  * A queue's stuck keys, for metrics. In a plain queue, each failing message counts as a key.
  *
- * @param stuckKeys those that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
- * @param parkedKeys those that wait for a retry or an operator while other keys pass them
+ * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue, unacknowledged for too long
+ * @param parkedKeys the keys that wait for a retry or an operator while other keys pass them
  * @param parkedMessages the ready messages that are known to belong to parked keys
  * @param heldBuckets buckets that wait as a whole, because too many keys are parked
- * @param oldestSinceMillis by the queue's clock; {@link Long#MAX_VALUE} if no key is stuck
+ * @param oldestSinceMillis since when the oldest key is stuck, by the queue's clock; {@link Long#MAX_VALUE} if no key
+ *     is stuck
  */
 public record StuckFigures(
         int stuckKeys, int parkedKeys, int pausedKeys, long parkedMessages, int heldBuckets, long oldestSinceMillis) {

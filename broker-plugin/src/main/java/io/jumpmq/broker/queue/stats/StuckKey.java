@@ -29,7 +29,7 @@ public record StuckKey(
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
 
-    /** A key without an uncounted return. */
+    /** A stuck key with {@code isUncounted} false. */
     public StuckKey(
             byte[] key,
             State state,

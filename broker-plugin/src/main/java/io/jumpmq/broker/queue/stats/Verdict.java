@@ -24,7 +24,7 @@ public record Verdict(
     /** The possible verdicts. */
     public enum Kind {
         KEEPS_UP,
-        /** One bucket brings more work than its member can do, or still has the backlog from that. */
+        /** One bucket receives more work than its member can do, or still has a backlog from such a period. */
         HOT_KEY,
         /** One member is behind, and is stalled or clearly slower than the others. */
         SLOW_MEMBER,

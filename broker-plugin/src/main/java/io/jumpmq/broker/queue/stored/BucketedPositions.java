@@ -1,6 +1,6 @@
 package io.jumpmq.broker.queue.stored;
 
-/** The ready messages of an elastic queue as its log has them: a position and a bucket each. Immutable. */
+/** The position and the bucket of each ready message in an elastic queue's log. Immutable. */
 @FunctionalInterface
 public interface BucketedPositions {
     BucketedPositions NONE = visitor -> {};

@@ -10,7 +10,7 @@ public enum DeathReason {
     EXPIRED("expired", DropReason.EXPIRED),
     /** The queue was full. */
     MAXLEN("maxlen", DropReason.MAXLEN),
-    /** It came back more often than a quorum queue allows. */
+    /** It was requeued more often than the queue's delivery limit allows. */
     DELIVERY_LIMIT("delivery_limit", DropReason.DELIVERY_LIMIT);
 
     private final String text;
@@ -21,12 +21,12 @@ public enum DeathReason {
         this.dropReason = dropReason;
     }
 
-    /** How it is counted when the message is not dead-lettered. */
+    /** The reason under which the message is counted as dropped if it is not dead-lettered. */
     public DropReason dropReason() {
         return dropReason;
     }
 
-    /** As the {@code x-death} header spells it. */
+    /** The reason as the {@code x-death} header spells it. */
     public String text() {
         return text;
     }

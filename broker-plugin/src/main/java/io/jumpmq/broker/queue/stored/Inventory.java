@@ -44,7 +44,7 @@ public record Inventory(
         return state & MAX_COUNT;
     }
 
-    /** Null: the message did not die. */
+    /** The death reason in a packed state; null if the message has not died. */
     public static @Nullable DeathReason death(int state) {
         return switch (state >>> DEATH_SHIFT) {
             case 1 -> DeathReason.REJECTED;

@@ -116,7 +116,10 @@ public interface LogListener {
     /** A dead message that is kept until its dead letter is safe. */
     record Died(long position, int bodyBytes) {}
 
-    /** The ready messages of one priority: how many and the size of their bodies, in all and of the persistent ones. */
+    /**
+     * The number of ready messages of one priority and the size of their bodies, both in total and for the persistent
+     * ones.
+     */
     record Group(int priority, int count, long bytes, int persistentCount, long persistentBytes) {
         /** A group in which all messages are persistent. */
         public Group(int priority, int count, long bytes) {
@@ -125,16 +128,17 @@ public interface LogListener {
     }
 
     /**
-     * What a log has of a queue when it is opened.
+     * A summary of the entries that a queue's log holds when it is opened.
      *
-     * @param first position of the first entry; -1: there is none
-     * @param last position of the last one
+     * @param first the position of the first entry; -1 if there is none
+     * @param last the position of the last one
      * @param seen entries up to this position may have been delivered before
-     * @param dead those that died
-     * @param ready the others, by ascending priority. A priority is not capped at the queue's maximum, and is only as exact as
-     *     the queue's settings require; {@code MessageLog.load} selects by the same values
-     * @param buckets those of the ready messages that have a bucket
-     * @param table what {@code MessageLog.saveTable} saved last; null if there is none, or it was lost
+     * @param dead the messages that have died
+     * @param ready the other messages, by ascending priority. A priority is not capped at the queue's maximum, and is
+     *     only as exact as the queue's settings require; {@code MessageLog.load} selects by the same values
+     * @param buckets the ready messages that have a bucket
+     * @param table the assignment table that {@code MessageLog.saveTable} saved last; null if there is none, or it was
+     *     lost
      * @param states the ascending positions of the state records, which the other fields leave out
      */
     @SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.

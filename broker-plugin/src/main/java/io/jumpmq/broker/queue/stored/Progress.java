@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.stored;
 
 /**
- * How far a replica has got: it holds all that the leader of an epoch had written by one of its steps.
+ * How far a replica has replicated: it holds everything that the leader of this epoch had written up to this step.
  *
  * @param step rises with each turn in which that leader writes to the queue's log
  */

@@ -3,7 +3,7 @@ package io.jumpmq.broker.queue.stored;
 /**
  * The ready and unsettled messages of a queue.
  *
- * @param oldest none of them has a lower position; {@code next} if there is none
+ * @param oldest a lower bound for their positions; {@code next} if there are none
  * @param next the position that the next message gets
  * @param messages how many there are
  */
