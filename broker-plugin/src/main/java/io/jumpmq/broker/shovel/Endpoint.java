@@ -33,9 +33,12 @@ public interface Endpoint {
         }
     }
 
-    /** Follows an endpoint until it is closed. */
+    /** Receives an endpoint's events until it is closed. */
     interface Owner {
-        /** The endpoint is ready. The backlog counts ready messages only if the request {@linkplain Request#needsBacklog needs} it. */
+        /**
+         * The endpoint is ready. {@code backlog} is the number of ready messages in the source queue, but only if the
+         * request {@linkplain Request#needsBacklog needs} it.
+         */
         void opened(long backlog);
 
         /** The endpoint could not be opened, or is no longer usable. Its messages in flight may remain unanswered. */
@@ -44,17 +47,19 @@ public interface Endpoint {
         void alarmChanged();
     }
 
-    /** The name of the JumpMQ cluster that it leads to once it is open; empty for another product. */
+    /**
+     * The name of the JumpMQ cluster to which the open endpoint is connected; empty if the broker is another product.
+     */
     String cluster();
 
     /** Whether a resource alarm blocks its target. */
     boolean hasAlarm();
 
-    /** Called at most once, on an open source. */
+    /** Creates the transfer's source. It is called at most once, on an open source endpoint. */
     Transfer.Source source();
 
     /**
-     * Called at most once, on an open destination.
+     * Creates the transfer's target. It is called at most once, on an open destination endpoint.
      *
      * @param isCopy whether the messages come from the same cluster, whose deduplication may already know their ids
      * @param prepare gives the message to publish, with its exchange

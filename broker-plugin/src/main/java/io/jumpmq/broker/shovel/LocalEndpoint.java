@@ -48,7 +48,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** An end in this cluster, which needs no connection. It applies the permissions that a client would have. */
+/**
+ * A shovel's source or destination in this cluster, which needs no connection. It applies the permissions that a client
+ * would have.
+ */
 final class LocalEndpoint implements Endpoint {
     /** The arguments of an exchange source's queue in a cluster, unless the shovel gives its own. */
     private static final FieldTable REPLICATED =
@@ -62,10 +65,10 @@ final class LocalEndpoint implements Endpoint {
     private final VirtualHost vhost;
     private final Pacing pacing;
 
-    /** Null if no permissions restrict the shovel. */
+    /** The user as whom the shovel acts; null if no permissions restrict it. */
     private @Nullable Principal user;
 
-    /** Null at a destination that is no queue. */
+    /** The queue at this end; null for a destination that is not a queue. */
     private final @Nullable String queueName;
 
     private @Nullable ConsumingSource source;
@@ -100,7 +103,8 @@ final class LocalEndpoint implements Endpoint {
                 .whenComplete((outcome, failure) -> loop.submit(
                         step(unused -> {
                             if (failure != null || (outcome != null && outcome.user() == null)) {
-                                // The declarer reads this text, so it must not tell whether the user exists.
+                                // The user who declared the shovel sees this text, so it must not reveal whether the
+                                // user in the URI exists.
                                 throw new AmqpException(ReplyCode.ACCESS_REFUSED, "the login was refused");
                             }
                             admit(outcome == null ? null : outcome.user());
@@ -108,7 +112,7 @@ final class LocalEndpoint implements Endpoint {
                         this));
     }
 
-    /** Completes with null for a shovel that acts as no user. */
+    /** Authenticates the shovel's user. The result is null for a shovel that has no user. */
     private CompletableFuture<Authenticator.@Nullable Outcome> logIn(Authenticator authenticator) {
         ShovelUri uri = request.uri();
         String name = Objects.requireNonNullElse(uri.user(), request.shovel().user());

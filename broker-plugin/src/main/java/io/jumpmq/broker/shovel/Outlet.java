@@ -13,8 +13,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shovel's target, which outlasts the connections to its destination. The transfer therefore keeps its messages while
- * the destination reconnects: if it returned them each time, they would reach their queue's delivery limit.
+ * A shovel's {@link Transfer.Target}, which outlasts the connections to its destination. The transfer therefore keeps
+ * its messages while the destination reconnects: if it requeued them each time, they would reach their queue's delivery
+ * limit.
  */
 final class Outlet implements Transfer.Target {
     private final Shovel shovel;
@@ -25,7 +26,7 @@ final class Outlet implements Transfer.Target {
     /** The messages that were sent, from the oldest unanswered one on. */
     private final ArrayDeque<Attempt> attempts = new ArrayDeque<>();
 
-    /** Null while the destination is not open. */
+    /** The target of the current connection; null while the destination is not open. */
     private Transfer.@Nullable Target target;
 
     private boolean isBlocked;
@@ -64,7 +65,10 @@ final class Outlet implements Transfer.Target {
         return isBlocked;
     }
 
-    /** Null if all failed messages were merely refused, as by a full queue. */
+    /**
+     * The first failure since the destination was opened; null if there was none, or messages were merely refused, as
+     * by a full queue.
+     */
     @Nullable String failure() {
         return failure;
     }

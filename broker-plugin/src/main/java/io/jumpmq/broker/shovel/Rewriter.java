@@ -23,7 +23,7 @@ final class Rewriter implements Function<Delivery, Message> {
     private static final String HOPS = "x-shovelled";
     private static final String TIMESTAMP = "x-shovelled-timestamp";
 
-    /** The header must not grow without end when shovels form a cycle. */
+    /** The most entries in {@code x-shovelled}, which must not grow without end when shovels form a cycle. */
     private static final int MAX_HOPS = 16;
 
     private final Loop loop;
@@ -105,7 +105,7 @@ final class Rewriter implements Function<Delivery, Message> {
     private FieldTable headers(FieldTable own) {
         Map<String, @Nullable Object> changes = new LinkedHashMap<>();
         if (own.get("BCC") instanceof List) {
-            changes.put("BCC", null); // No consumer sees it.
+            changes.put("BCC", null); // Consumers must not see BCC.
         }
         if (target.addsForwardHeaders()) {
             changes.put(

@@ -62,7 +62,10 @@ public final class Shovels implements ShovelWorkers {
     private final Loop loop;
     private final Map<Key, Worker> workers = new ConcurrentHashMap<>();
 
-    /** The workers that were told to stop. Each stays in {@link #workers} until it has, so that no successor overtakes it. */
+    /**
+     * The shovels whose workers were told to stop. Each worker stays in {@link #workers} until it has stopped, so that
+     * no successor overtakes it.
+     */
     private final Set<Key> stopping = new HashSet<>();
 
     /** The shovels that another node may be running. */
@@ -81,7 +84,7 @@ public final class Shovels implements ShovelWorkers {
         this.loop = broker.commands().loop();
     }
 
-    /** Gives a broker its workers, which wait for {@link #startAfter}. */
+    /** Creates and attaches a broker's shovel manager. It starts no worker before {@link #startAfter}. */
     public static Shovels attach(Broker broker, Wiring wiring) {
         Shovels shovels = new Shovels(broker, wiring);
         broker.attach(shovels);
@@ -109,7 +112,7 @@ public final class Shovels implements ShovelWorkers {
     }
 
     /** Stops all workers for good, and completes when they have stopped. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The caller waits for it.
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller waits for the returned future.
     public CompletableFuture<?> close() {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
         change(() -> {
@@ -193,7 +196,10 @@ public final class Shovels implements ShovelWorkers {
         }
     }
 
-    /** A node that is cut off does not learn that the others have taken its shovels over. */
+    /**
+     * Polls whether this node is cut off from the cluster, and stops or starts workers when that changes. A cut-off
+     * node is not told that others have taken over its shovels.
+     */
     private void watchQuorum(boolean wasCutOff) {
         quorumCheck = loop.scheduleTick(
                 () -> {
@@ -226,7 +232,7 @@ public final class Shovels implements ShovelWorkers {
         loop.send(worker.loop(), worker::start, delayMillis);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It cannot fail.
+    @SuppressWarnings("FutureReturnValueIgnored") // The future cannot fail.
     private void stop(Key key) {
         Worker worker = workers.get(key);
         if (worker != null && stopping.add(key)) {
@@ -239,7 +245,7 @@ public final class Shovels implements ShovelWorkers {
         }
     }
 
-    /** Runs on a worker's loop. */
+    /** Opens a local or remote endpoint. It runs on a worker's loop. */
     private Endpoint open(Endpoint.Request request, Endpoint.Owner owner) {
         if (!request.uri().isLocal()) {
             return wiring.remote().open(request, owner);

@@ -46,10 +46,13 @@ final class Worker implements Transfer.Listener {
     private final Outlet outlet;
     private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
 
-    /** The worker waits for one thing at a time: its start, a retry, a reconnect or the end of its transfer. */
+    /**
+     * The worker's only timer. It waits for one thing at a time: its start, a retry, a reconnect or the end of its
+     * transfer.
+     */
     private Timer timer = Timer.NONE;
 
-    /** Null unless the source is open. */
+    /** The running transfer; null unless the source is open. */
     private @Nullable Transfer transfer;
 
     private boolean isEnding;
@@ -64,7 +67,7 @@ final class Worker implements Transfer.Listener {
     /** The last failure, until the shovel works again; otherwise empty. */
     private String problem = "";
 
-    /** The value of {@link #forwarded} at the last failure or refusal; -1 once that is overcome. */
+    /** The value of {@link #forwarded} at the last failure or refusal; -1 once the shovel has recovered from it. */
     private long stalledAt = -1;
 
     private long retryMillis = MIN_RETRY_MILLIS;
@@ -72,7 +75,7 @@ final class Worker implements Transfer.Listener {
     private boolean isRefreshDue;
     private volatile Status status;
 
-    /** @param nowMillis since 1970 */
+    /** @param nowMillis the wall-clock time, in milliseconds since 1970 */
     Worker(
             Broker broker,
             Shovels.Wiring wiring,
@@ -96,12 +99,15 @@ final class Worker implements Transfer.Listener {
         return loop;
     }
 
-    /** Any thread. */
+    /** The worker's latest status. Any thread may call it. */
     Status status() {
         return status;
     }
 
-    /** Completes when the worker has stopped, and its source has all messages back. Any thread. */
+    /**
+     * Completes when the worker has stopped, and its source has requeued all unconfirmed messages. Any thread may call
+     * it.
+     */
     CompletableFuture<?> stopped() {
         return stopped;
     }
@@ -162,7 +168,7 @@ final class Worker implements Transfer.Listener {
         boolean isCopy = !origin.isEmpty() && origin.equals(target.endpoint().cluster());
         outlet.attach(target.endpoint().target(isCopy, rewriter), to);
         if (to.held() == 0) {
-            problem = ""; // Otherwise the same message may fail again, so the status waits for its answer.
+            problem = ""; // With held messages, the problem stays until they are answered.
         }
         changed();
     }
@@ -199,7 +205,7 @@ final class Worker implements Transfer.Listener {
     }
 
     private void note(String reason) {
-        problem = reason.replaceAll("\\p{Cc}", "?"); // It may quote another broker.
+        problem = reason.replaceAll("\\p{Cc}", "?"); // The reason may quote another broker.
         stalledAt = forwarded();
         changed();
     }
@@ -283,7 +289,10 @@ final class Worker implements Transfer.Listener {
         refreshWhileBusy();
     }
 
-    /** Messages that arrive while the window is full cause no other event. */
+    /**
+     * Refreshes the status periodically while the transfer holds messages, because messages that arrive while its
+     * window is full trigger no update.
+     */
     private void refreshWhileBusy() {
         if (!isRefreshDue && held() > 0) {
             isRefreshDue = true;

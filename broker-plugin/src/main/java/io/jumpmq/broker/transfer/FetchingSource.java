@@ -14,8 +14,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches a queue's messages as {@code basic.get} does, each when the transfer can send it. It is no consumer, so it
- * works beside exclusive consumers, takes no buckets and causes no auto-delete. It ends when no message is ready.
+ * Fetches a queue's messages as {@code basic.get} does, one whenever the transfer can send another. It is not a
+ * consumer, so it works beside exclusive consumers, takes no buckets and causes no auto-delete. It ends when no message
+ * is ready.
  */
 public final class FetchingSource implements Transfer.Source {
     private final Loop loop;
@@ -23,12 +24,15 @@ public final class FetchingSource implements Transfer.Source {
     private final QueuePort port;
     private final Receiver<QueueReply<Fetched>> replies = this::fetched;
 
-    /** Null before the start and after the stop. */
+    /** The transfer that receives the messages; null before the start and after the stop. */
     private @Nullable Transfer transfer;
 
     private boolean isFetching;
 
-    /** Whether the transfer held no message at the last fetch. An elastic queue hides the messages of a key in flight. */
+    /**
+     * Whether the transfer held no message at the last fetch. Only then does an empty answer mean an empty queue,
+     * because an elastic queue withholds the messages of a key that has one in flight.
+     */
     private boolean wasIdle;
 
     private boolean isRequestedAgain;

@@ -8,7 +8,10 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.function.Function;
 
-/** Holds a transfer back as a publishing connection is held back: by its queues' credit and by resource alarms. */
+/**
+ * Applies flow control to a transfer, as to a publishing connection: by its target queues' credit and by resource
+ * alarms.
+ */
 public final class Pacing {
     private static final long MAX_OVERDRAFT_BYTES = 512 << 10;
 
@@ -18,7 +21,7 @@ public final class Pacing {
     private Runnable resume = () -> {};
     private String alarm = "";
 
-    /** @param alarms gives the alarm that forbids publishing to some queues, or an empty text */
+    /** @param alarms returns the alarm that forbids publishing to the given queues, or an empty string */
     public Pacing(Loop loop, Credits credits, Signal alarmChanges, Function<QueuePort[], String> alarms) {
         this.credit = new CreditAccount(credits, MAX_OVERDRAFT_BYTES, () -> loop.send(loop, Runnable::run, resume));
         this.alarmWatch = alarmChanges.watch(loop, () -> resume.run());
@@ -29,7 +32,10 @@ public final class Pacing {
         resume = transfer::resume;
     }
 
-    /** Spends credit for a message to these queues. If it returns false instead, it resumes the transfer later. */
+    /**
+     * Spends credit for a message to these queues. Returns false instead if the message must wait, and then resumes the
+     * transfer later.
+     */
     public boolean admit(Message message, QueuePort... queues) {
         alarm = alarms.apply(queues);
         if (!alarm.isEmpty() || credit.isBlocked()) {

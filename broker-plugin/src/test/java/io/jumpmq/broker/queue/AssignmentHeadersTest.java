@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code x-assignment} in the queue's core. The clock stands still, so only the log keeps the numbers rising. */
+/** Tests {@code x-assignment} in the queue's core. The clock stands still, so only the log keeps the numbers rising. */
 class AssignmentHeadersTest {
     private final BucketLog log = new BucketLog();
     private QueueUnderTest test = start();
@@ -43,7 +43,7 @@ class AssignmentHeadersTest {
         return test.channel.taken().get(0);
     }
 
-    /** The number with which the next message arrives; 0 if it has none. */
+    /** Publishes and acknowledges a message, and returns its {@code x-assignment}; 0 if it has none. */
     private long next() {
         Delivery delivery = receive();
         test.acknowledge(delivery);

@@ -44,7 +44,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void theLogForgetsAMessageOnlyWhenItsDeadLetterIsSafe() {
+    void aMessageIsDeletedFromTheLogOnlyWhenItsDeadLetterIsSafe() {
         QueueEntry entry = rejected("a").get(0);
         fail(entry);
         assertThat(log.records).containsExactly("+a", "xa");
@@ -101,7 +101,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void deadMessagesCountAmongTheQueuesMessages() {
+    void deadMessagesCountTowardsTheLengthLimitUntilConfirmed() {
         QueueUnderTest shortQueue = new QueueUnderTest(rules.maxLength(2));
         shortQueue.consume("c", 0);
         shortQueue.publish("a", "b");
@@ -118,8 +118,8 @@ class AtLeastOnceTest {
     @EnumSource(
             value = DeathReason.class,
             names = {"REJECTED", "EXPIRED", "DELIVERY_LIMIT"
-            }) // A queue with reject-publish never drops a message for its length.
-    void aDeadMessageIsKeptWhateverTheReason(DeathReason reason) {
+            }) // MAXLEN is left out, because a queue with reject-publish never drops a message for its length.
+    void aFailedDeadLetterIsKeptAndRetriedWhateverTheDeathReason(DeathReason reason) {
         QueueUnderTest queue = new QueueUnderTest(rules.deliveryLimit(0).messageTtl(50));
         queue.publish("a");
         if (reason == DeathReason.EXPIRED) {
@@ -151,7 +151,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void withoutTheStrategyAFailedDeadLetterIsSentAgainAtOnce() {
+    void switchingToAtMostOnceResendsAFailedDeadLetterAtOnce() {
         QueueEntry entry = rejected("a").get(0);
         fail(entry);
         test.queue.update(Rules.plain().quorum().deadLettering().settings(), test.now);
@@ -161,7 +161,7 @@ class AtLeastOnceTest {
     }
 
     @Test
-    void howeverManyDiedBeforeARestartFewAreLoadedAtATime() {
+    void recoveredDeadMessagesAreLoadedAFewAtATime() {
         PagingTest.PagingLog paging = new PagingTest.PagingLog();
         QueueUnderTest before = new QueueUnderTest(rules, paging);
         List<LogListener.Died> dead = dieAll(before, 100);

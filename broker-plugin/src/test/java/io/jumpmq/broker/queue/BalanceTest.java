@@ -13,14 +13,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What {@code x-balance} achieves in the queue's core. {@link ElasticStoryTest} checks that it keeps order. */
+/**
+ * Tests how {@code x-balance} spreads the load in the queue's core. {@link ElasticStoryTest} checks that it keeps
+ * order.
+ */
 class BalanceTest {
     private static Rules rules(Balance balance, int bucketPrefetch) {
         return Rules.plain().elastic(new ElasticSettings(4096, null, null, bucketPrefetch, 0, 0, Map.of(), balance));
     }
 
     @Test
-    void aRunningQueueEvensItsLoadsAndReturnsToItsKeys() {
+    void switchingToLoadBalanceEvensTheLoadsAndSwitchingBackRestoresTheOwners() {
         KeyedWorkers workers = new KeyedWorkers(Balance.KEYS, 1.0);
         workers.join(12, 1);
         workers.flow(20_000);
@@ -37,7 +40,7 @@ class BalanceTest {
 
     @ParameterizedTest
     @CsvSource({"0,1", "0,30", "0.6,1", "0.8,1", "1.0,1", "1.2,1"})
-    void withoutOwnersASlowConsumerHardlyDelaysABacklog(double zipf, int prefetch) {
+    void withFreeBalanceASlowConsumerHardlyDelaysABacklog(double zipf, int prefetch) {
         assertThat(new KeyedWorkers(Balance.FREE, zipf).drain(20_000, prefetch)).isLessThan(1.15);
     }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Browses a queue and takes messages from any place, while others are paged out, loaded, fetched and returned. */
 class BrowsingTest {
     @Test
-    void everyMessageIsSeenAndLeavesOnce() {
+    void browsingListsEveryMessageAndEachCanBeTakenOnlyOnce() {
         for (int seed = 0; seed < 200; seed++) {
             try {
                 new Story(seed).run();
@@ -80,7 +80,7 @@ class BrowsingTest {
                             .toList());
         }
 
-        /** The message may have left since it was browsed. */
+        /** Takes a random browsed message, which may have left the queue since it was browsed. */
         private void take() {
             if (!browsed.isEmpty()) {
                 LogListener.Stored stored = browsed.get(random.nextInt(browsed.size()));

@@ -138,7 +138,7 @@ final class BucketLog implements MessageLog {
         tablesSaved++;
     }
 
-    /** What the next leader finds. */
+    /** What the next leader recovers from this log. */
     LogListener.Recovered recovered(long seen) {
         List<Stored> all = List.copyOf(kept.values());
         List<Stored> persistent = all.stream().filter(Stored::persistent).toList();

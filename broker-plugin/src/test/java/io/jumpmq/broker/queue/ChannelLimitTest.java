@@ -54,7 +54,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void creditThatIsNotDrainedWaitsForMessages() {
+    void unusedCreditIsKeptForLaterMessagesUnlessItIsDrained() {
         QueueConsumer consumer = test.consumeLimited("c1");
 
         test.queue.credit(consumer, 2, false, test.now);
@@ -127,7 +127,7 @@ class ChannelLimitTest {
     }
 
     @Test
-    void newLimitHoldsFromTheNextMessageOn() {
+    void aNewChannelLimitAppliesFromTheNextMessageOn() {
         QueueConsumer consumer = test.consume("c1", 0);
         test.publish("a");
 

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Consumers resume with a new leader, and keep what they hold. */
+/** Consumers resume with a new leader, and keep their unsettled deliveries. */
 class ClaimsTest {
     @Test
     void claimedMessagesStayWithTheirConsumerAndCountAgainstItsPrefetch() throws IOException {
@@ -95,7 +95,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aResumptionWhoseLaneHasClosedDoesNotCount() throws IOException {
+    void anOriginMustResumeAgainIfItsLaneClosesWhileTheLeaderWaits() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client remote = test.connect(2);
         test.failOver();
@@ -109,7 +109,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aNodeThatRestartsWithFewerLoopsCompletesTheWait() throws IOException {
+    void theWaitForResumptionsEndsWhenANodeResumesAfterRestartingWithFewerLoops() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client restarted = test.connect(2);
         test.failOver();
@@ -122,7 +122,7 @@ class ClaimsTest {
     }
 
     @Test
-    void theWaitEndsWhenTheMissingNodeDisconnects() throws IOException {
+    void theWaitForResumptionsEndsWhenTheMissingNodeDisconnects() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.connect(2);
         test.failOver();
@@ -167,7 +167,7 @@ class ClaimsTest {
     }
 
     @Test
-    void theLaterEpochWinsAConflict() throws IOException {
+    void ofTwoClaimsToOneMessageTheOneFromTheLaterEpochWins() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client stale = test.connect(2);
         stale.subscribe(1, false);
@@ -200,7 +200,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aClaimToAMessageThatHasLeftIsGone() throws IOException {
+    void aClaimToAnAcknowledgedMessageIsAnsweredAsGone() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.here.subscribe(1, false);
         test.here.publish(1);
@@ -213,14 +213,14 @@ class ClaimsTest {
     }
 
     @Test
-    void theSingleActiveConsumerStaysActive() throws IOException {
+    void theSingleActiveConsumerStaysActiveAfterAFailover() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
         Client first = test.connect(2);
         first.subscribe(0, false);
         test.here.subscribe(0, false);
         test.failOver();
         test.here.resume();
-        test.node.advance(1_000); // The first one is late, and loses its place.
+        test.node.advance(1_000); // The first consumer resumes too late, and is no longer active.
         test.here.publish(1);
         test.failOver();
 
@@ -233,7 +233,7 @@ class ClaimsTest {
     }
 
     @Test
-    void anExclusiveConsumerKeepsTheQueueFromANewcomer() throws IOException {
+    void aNewConsumerCannotDisplaceAnExclusiveConsumerDuringALeaderTransfer() throws IOException {
         LeaderUnderTest test = new LeaderUnderTest(Map.of());
         Client exclusive = test.connect(2);
         exclusive.subscribe(0, true);
@@ -249,7 +249,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aHolderReturnsOnlyItsOwnUnsettledDeliveries() throws IOException {
+    void releasingAHoldersDeliveriesRequeuesOnlyItsOwnUnsettledOnes() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client remote = test.connect(2);
         remote.subscribe(0, false);
@@ -268,7 +268,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aSuspendedConsumerIsReplacedAndGetsAgainWhatItsLaneLost() throws IOException {
+    void aSuspendedConsumerResumesAndGetsTheDeliveriesThatItsLaneLostAgain() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
         Client remote = test.connect(2);
         remote.subscribe(3, false);

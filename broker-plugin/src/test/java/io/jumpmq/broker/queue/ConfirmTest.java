@@ -78,7 +78,7 @@ class ConfirmTest {
     }
 
     @Test
-    void acknowledgedMessageIsConfirmedWithoutTheLogAndOnce() {
+    void anAcknowledgedMessageIsConfirmedOnceWithoutWaitingForTheLog() {
         test.consume("c1", 0);
         publish(Letter.of("a").persistent());
 

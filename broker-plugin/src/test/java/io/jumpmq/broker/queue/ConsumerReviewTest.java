@@ -52,7 +52,7 @@ class ConsumerReviewTest {
         "has used up its prefetch,       3, 200,  0, false",
         "has no backlog,               250,   1,  0, false"
     })
-    void warningsForAConsumerOfThreeKeys(String what, int prefetch, int perKey, int acknowledged, boolean warns) {
+    void onlyABatchingConsumerGetsAWarning(String what, int prefetch, int perKey, int acknowledged, boolean warns) {
         join(prefetch, 0);
         for (int i = 0; i < 3 * perKey; i++) {
             test.publish(Letter.of("m").key("k" + i % 3));
@@ -61,7 +61,7 @@ class ConsumerReviewTest {
     }
 
     @Test
-    void aSharedIdIsReportedOnceIfItLastsAndNoPriorityExplainsIt() {
+    void aMemberIdSharedByConsumersOfEqualPriorityIsReportedOnceIfItPersists() {
         ConsumerWarning shared = new ConsumerWarning(Kind.SHARED_MEMBER_ID, "w");
         join(1, 0);
         join(1, -1);

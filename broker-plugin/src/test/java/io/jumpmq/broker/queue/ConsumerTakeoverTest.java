@@ -14,7 +14,7 @@ class ConsumerTakeoverTest {
             new QueueUnderTest(Rules.plain().quorum().singleActiveConsumer());
 
     @Test
-    void anIdleConsumerIsReplacedAtOnceButNotByItsEqual() {
+    void anIdleConsumerIsReplacedAtOnceByAHigherPriorityButNotByAnEqualOne() {
         test.consumeWithPriority("low", 0, 0);
         QueueConsumer high = test.consumeWithPriority("high", 0, 10);
         test.consumeWithPriority("equal", 0, 10);
@@ -51,7 +51,7 @@ class ConsumerTakeoverTest {
     }
 
     @Test
-    void theActiveConsumerGoesOnWhenItsChallengerLeaves() {
+    void theActiveConsumerContinuesWhenTheWaitingHigherPriorityConsumerLeaves() {
         QueueConsumer low = test.consumeWithPriority("low", 0, 0);
         test.publish("a");
         QueueConsumer high = test.consumeWithPriority("high", 0, 10);

@@ -24,7 +24,7 @@ class DeadLetterTest {
     private static final long NOW = 1_700_000_000_999L;
 
     @Test
-    void theOriginIsReadBackInBothProtocols() {
+    void aDeathsQueueExchangeAndRoutingKeyAreReadBackInBothProtocols() {
         Message basic = message(Map.of(), "60000");
         for (Message dead : List.of(basic, basic.in(Amqp10Format.INSTANCE))) {
             Message letter = DeadLetter.of(dead, DeathReason.REJECTED, "q1", "dlx", "other", 0, NOW)
@@ -88,7 +88,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void messageWithoutHeadersGetsSome() {
+    void aMessageWithoutHeadersGetsAnXDeathHeader() {
         Message bare = new Message(
                 "origin", "key".getBytes(UTF_8), BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]);
 
@@ -166,7 +166,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void headerThatIsNoListIsReplaced() {
+    void anXDeathHeaderThatIsNotAListIsReplaced() {
         DeadLetter letter = die(message(Map.of("x-death", "text"), null), DeathReason.REJECTED, "q1");
 
         assertThat(deaths(letter)).hasSize(1);
@@ -174,7 +174,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void deathsThatPublishersWroteAreCountedTogether() {
+    void duplicateXDeathEntriesFromAPublisherAreMergedWithTheNewDeath() {
         FieldTable written = FieldTable.of(Map.of("queue", "q1", "reason", "rejected"));
         Message dead = message(Map.of("x-death", List.of("text", written, written)), null);
 
@@ -187,7 +187,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void deathsOfOtherKindsThatPublishersWroteAreMergedToo() {
+    void duplicateXDeathEntriesForOtherQueuesAreMergedToo() {
         FieldTable written = FieldTable.of(Map.of("queue", "q2", "reason", "expired"));
         FieldTable counted = FieldTable.of(Map.of("queue", "q3", "reason", "expired", "count", 7L));
         Message dead = message(Map.of("x-death", List.of(written, counted, "text", written, counted)), null);
@@ -211,7 +211,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void rejectedMessageMayGoAnywhere() {
+    void aRejectedMessageClosesNoCycle() {
         DeadLetter letter = die(dieInTurn("q1", "q2").message(), DeathReason.REJECTED, "q2");
 
         assertThat(letter.closesCycle("q1")).isFalse();
@@ -238,7 +238,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void deathThatAPublisherInventedBreaksTheCycle() {
+    void anXDeathEntryFromAPublisherIsIgnoredInCycleDetection() {
         FieldTable old = FieldTable.of(Map.of("queue", "q1", "reason", "expired", "count", 1L));
         Message dead = message(Map.of("x-death", List.of("text", old)), null);
 

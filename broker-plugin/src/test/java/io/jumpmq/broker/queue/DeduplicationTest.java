@@ -80,7 +80,7 @@ class DeduplicationTest {
         return next;
     }
 
-    /** Resends the ids below a number, and returns those that the queue discards. */
+    /** Resends the ids below {@code count}, and returns those that the queue discards as duplicates. */
     private static List<Integer> known(QueueUnderTest queue, int count) {
         return IntStream.range(0, count)
                 .boxed()
@@ -95,7 +95,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void anIdCountsFromItsFirstMessageEvenIfThatWasConsumed() {
+    void anIdsWindowStartsAtItsFirstMessageAndOutlastsItsConsumption() {
         List.of(1, 2, 3, 2, 3).forEach(this::publish);
         test.publish("no id", "no id");
         assertThat(test.drain()).containsExactly("1", "2", "3", "no id", "no id");
@@ -111,7 +111,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void binaryMessageIdsDiffer() {
+    void differentNonUtf8MessageIdsAreNotDuplicates() {
         publish("\u00ff");
 
         assertThat(isDiscarded(test, letter("\u00fe"))).isFalse();
@@ -157,7 +157,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void aTransientMessageDiscardsNoPersistentOneAndLeavesNoIdInTheLog() {
+    void aTransientMessagesIdIsNotLoggedAndDoesNotMakeAPersistentMessageADuplicate() {
         Letter fleeting = Letter.of("0").id("0");
         test.publish(fleeting);
 
@@ -195,7 +195,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void smallPagesAreMergedOnceThatIsSafeAndDeletedWithTheirIds() {
+    void smallIdPagesAreReplacedOnceTheMergedPageIsSafeAndAllAreDeletedWhenTheirIdsExpire() {
         for (int id = 0; id < 3_000; id++) {
             publish(id);
             test.drain();
@@ -227,7 +227,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void atTheLimitTheOldestIdsGoAndTheWindowInEffectShrinks() {
+    void atTheMemoryLimitTheOldestIdsAreEvictedAndTheEffectiveWindowShrinks() {
         test.output.maxIdBytes = 1_000 * 32;
         for (int id = 0; id < 1_500; id++) {
             test.now++;
@@ -254,7 +254,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void anUnreadablePageCostsOnlyItsOwnIds() {
+    void anUnreadableIdPageLosesOnlyItsOwnIds() {
         for (int id = 0; id < 3; id++) {
             publish(id);
             test.drain();

@@ -31,21 +31,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Compares a holding queue with a sorted set, under paging, slow loads, failed releases, restarts and jumps of the
- * system clock.
+ * Compares a delayed exchange's holding queue with a sorted set, under paging, slow loads, failed forwards, restarts
+ * and jumps of the system clock.
  */
 class DelayStoryTest implements QueueOutput, DelayOutput {
     private record Pending(long dueMillis, int number) {}
 
     private record Sent(Destination destination, Pending pending, Answer answer) {}
 
-    /** Checks that it gets each message until it has confirmed it, the first released first. */
+    /**
+     * A target that checks that each message is sent to it until it has confirmed it, in the order in which the
+     * messages became due.
+     */
     private final class Destination implements Target {
         final TreeSet<Pending> expected = new TreeSet<>(Comparator.comparing(released::get));
         final Set<Pending> taken = new HashSet<>();
 
         /**
-         * The messages that it had confirmed when they last had no copy in flight. A restart must not send those again.
+         * The messages whose confirm from this destination is recorded in the log, which happens when they have no copy
+         * in flight. A restart must not send those again.
          */
         final Set<Pending> recorded = new HashSet<>();
 
@@ -72,7 +76,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         }
     }
 
-    /** Each publisher claims that all destinations have its message already. */
+    /** A forged receipt header. With it, each published message claims that all destinations have it already. */
     private static final String FORGED = ": 0 1 2 forged";
 
     private static final Comparator<Pending> IN_ORDER =
@@ -244,7 +248,10 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         queue.publish(message, null, now);
     }
 
-    /** Ticks only at the queue's own deadline, so that a missing one shows. */
+    /**
+     * Advances the clock. It ticks the queue only at the queue's own deadline, so that a missing deadline fails the
+     * test.
+     */
     private void advance(long millis) {
         now += millis;
         if (queue.nextDeadline() <= now) {
@@ -292,7 +299,7 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         return undone.get(Integer.parseInt(new String(message.body(), UTF_8)));
     }
 
-    /** Each seven messages go to the seven non-empty subsets of the destinations. */
+    /** Routes the messages to the seven non-empty subsets of the three destinations in rotation. */
     @Override
     public Route route(QueueEntry entry) {
         Pending pending = pending(entry.message());

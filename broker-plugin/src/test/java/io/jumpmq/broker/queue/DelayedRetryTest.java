@@ -65,7 +65,7 @@ class DelayedRetryTest {
             DISABLED, 0,   NACK,    0 0 0 0 dead
             DISABLED, 0,   RETURN,  0 0 0 0 0
             """)
-    void theOutcomeDecidesTheDelayAndTheLimit(
+    void theSettlementDecidesTheDelayAndWhetherTheDeliveryLimitApplies(
             RetrySettings.Type type, double multiplier, Settlement how, String expected) {
         start(Rules.plain().quorum().deliveryLimit(4).retry(new RetrySettings(type, 100, 350, multiplier, false)));
         test.consume("c", 1);
@@ -85,7 +85,7 @@ class DelayedRetryTest {
     }
 
     @Test
-    void aDelayedMessageStepsAsideAndReturnsToItsPlace() {
+    void laterMessagesPassADelayedMessageWhichThenReturnsToItsPosition() {
         start(Rules.plain().retry(LINEAR));
         fail(Letter.of("1"));
         assertThat(test.queue.awaitsLoad(true, test.now)).isFalse();
@@ -101,7 +101,7 @@ class DelayedRetryTest {
     }
 
     @Test
-    void aDelayedMessageExpiresAndOverflows() {
+    void aDelayedMessageCanExpireOrBeDroppedByTheLengthLimit() {
         start(Rules.plain().retry(LINEAR).deadLettering().maxLength(2));
         fail(Letter.of("1").expiration("30"));
         fail(Letter.of("2"));
@@ -140,7 +140,7 @@ class DelayedRetryTest {
     }
 
     @Test
-    void aRequeueLoopIsStuckButRepeatedGetsAreNot() {
+    void aConsumersRequeueLoopIsListedAsStuckButRepeatedGetsAreNot() {
         start(Rules.plain());
         fail(Letter.of("1").key("k"));
         test.requeue(test.queue.get(false, test.now));

@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A queue whose log alone keeps the bodies of its unsettled deliveries. */
+/**
+ * Tests a queue that has released the bodies of its unsettled deliveries from memory, so that only the log has them.
+ */
 class DeliveryMemoryTest {
     private static final String BODY = "x".repeat(1_000);
 
@@ -75,7 +77,7 @@ class DeliveryMemoryTest {
     }
 
     @Test
-    void anAnnotationIsStoredWithTheBodyAlthoughNoConsumerFollows() {
+    void anAnnotationIsStoredWithTheBodyEvenIfTheMessageIsNotRedelivered() {
         Delivery delivery = deliver(Rules.plain().quorum(), BODY);
 
         test.queue.annotate(delivery, delivery.message().header().with("reason", "busy"));
@@ -90,7 +92,7 @@ class DeliveryMemoryTest {
     }
 
     @Test
-    void operatorsSeeTheBody() {
+    void browsingAndKeyLookupReadAReleasedBodyFromTheLog() {
         deliver(Rules.plain(), BODY);
         List<Browsed> pages = new ArrayList<>();
         List<KeyControl.Found> found = new ArrayList<>();
@@ -106,7 +108,7 @@ class DeliveryMemoryTest {
     }
 
     @Test
-    void aBodyCountsUntilItsConnectionHasWrittenIt() {
+    void aReleasedBodyCountsAsMemoryUntilItsConnectionHasWrittenIt() {
         deliver(Rules.plain(), "x".repeat(QueuePort.WINDOW_BYTES));
         assertThat(test.queue.deliveryMemory().footprint()).isGreaterThan(QueuePort.WINDOW_BYTES);
 

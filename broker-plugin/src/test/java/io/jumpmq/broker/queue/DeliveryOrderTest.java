@@ -59,7 +59,7 @@ class DeliveryOrderTest {
     }
 
     @Test
-    void rejectedTogetherMessagesDieInTheirOrderHoweverTheyComeBack() {
+    void messagesRejectedTogetherAreDeadLetteredInQueueOrder() {
         QueueUnderTest lettering = new QueueUnderTest(Rules.plain().deadLettering());
         lettering.consume("c1", 0);
         lettering.publish("a", "b", "c");

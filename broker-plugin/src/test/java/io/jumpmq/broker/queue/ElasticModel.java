@@ -22,24 +22,28 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A naive elastic queue, with one list of ready messages for each key. It judges what the real one does by these invariants:
+/**
+ * A naive elastic queue, with one list of ready messages for each key. It checks the real queue against these
+ * invariants:
  *
  * <ol>
- *   <li>A bucket's unsettled deliveries have one holder, and never exceed the bucket prefetch.
- *   <li>Each delivery is the oldest ready message of its bucket whose key is not parked.
- *   <li>With a bucket prefetch of 1 and no crash, a key's messages are acknowledged in order.
- *   <li>No member with capacity has a deliverable bucket, unless a load is in flight or memory is exhausted.
- *   <li>Each member owns its exact share, to within one bucket.
- *   <li>Without remembered members, a change moves the minimum. Named members that only leave and return get their buckets back.
- *   <li>A preview equals the change that follows it.
- *   <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
- *   <li>A key is parked exactly while it is delayed or paused, and pauses outlast a leader.
- *   <li>A resent message is discarded, unless a crash has lost the first.
- *   <li>A consumer gets nothing after a suspect until it settles that, and no message fails for another.
+ * <li>A bucket's unsettled deliveries have one holder, and never exceed the bucket prefetch.
+ * <li>Each delivery is the oldest ready message of its bucket whose key is not parked.
+ * <li>With a bucket prefetch of 1 and no crash, a key's messages are acknowledged in order.
+ * <li>No member with capacity has a deliverable bucket, unless a load is in flight or memory is exhausted.
+ * <li>Each member owns its exact share, to within one bucket.
+ * <li>Without remembered members, a change moves as few buckets as possible. Named members that only leave and return
+ *     get their buckets back.
+ * <li>A preview equals the change that follows it.
+ * <li>Nothing is lost, and the queue empties when consumers keep acknowledging.
+ * <li>A key is parked exactly while it is delayed or paused, and pauses outlast a leader.
+ * <li>A resent message is discarded, unless a crash has lost the original.
+ * <li>A consumer gets nothing after a message that is suspected of crashing workers until it settles that message, and
+ *     no message is blamed for another's failure.
  * </ol>
  *
- * <p>With {@link Balance#LOAD} and {@link Balance#AUTO}, 5 and 6 hold apart from the balancer's moves. With {@link Balance#FREE}, every member
- * counts as the owner of every bucket.
+ * <p>With {@link Balance#LOAD} and {@link Balance#AUTO}, 5 and 6 hold apart from the balancer's moves. With {@link
+ * Balance#FREE}, every member counts as the owner of every bucket.
  */
 final class ElasticModel {
     /** A published message. */
@@ -70,7 +74,7 @@ final class ElasticModel {
 
     final List<Unsettled> unsettled = new ArrayList<>();
 
-    /** In the order in which they subscribed. */
+    /** The consumers, in the order in which they subscribed. */
     final List<QueueConsumer> consumers = new ArrayList<>();
 
     private final List<TreeMap<Long, Item>> readyByKey = new ArrayList<>();
@@ -124,7 +128,7 @@ final class ElasticModel {
         readyByKey.get(item.key).put(item.position, item);
     }
 
-    /** Null if it is not ready. */
+    /** Removes and returns the ready message at a position; null if there is none. */
     Item removeReady(long position) {
         for (TreeMap<Long, Item> list : readyByKey) {
             Item item = list.remove(position);
@@ -144,7 +148,10 @@ final class ElasticModel {
         return readyByKey.stream().mapToInt(TreeMap::size).sum();
     }
 
-    /** The lowest ready position of a bucket's keys that are not parked, or of all keys with -1. */
+    /**
+     * The lowest ready position among a bucket's keys that are not parked. For bucket -1, the lowest of all ready
+     * positions.
+     */
     long oldest(int bucket) {
         long oldest = Long.MAX_VALUE;
         for (int key = 0; key < bucketOfKey.length; key++) {
@@ -166,7 +173,10 @@ final class ElasticModel {
                 .orElse(null);
     }
 
-    /** Whether a bucket's holder lets a consumer have the message at this position. A get is the consumer null. */
+    /**
+     * Whether a bucket's unsettled deliveries allow a consumer to get the message at this position. The consumer is
+     * null for a get.
+     */
     private boolean isOpen(int bucket, QueueConsumer consumer, long position) {
         int count = 0;
         for (Unsettled one : unsettled) {
@@ -258,12 +268,12 @@ final class ElasticModel {
         return active;
     }
 
-    /** A new leader gives each member of its table a whole grace period. */
+    /** Restarts all grace periods, as a new leader does for each member of its assignment table. */
     void restartGracePeriods() {
         disconnectedAt.clear();
     }
 
-    /** Checks who is present after a call, and the shares. */
+    /** Checks which members are present after a call, and their shares of the buckets. */
     void checkMembers(Assignment before, Assignment after, long nowMillis) {
         Map<String, QueueConsumer> active = activeConsumers();
         disconnectedAt.keySet().removeAll(active.keySet());
@@ -331,7 +341,10 @@ final class ElasticModel {
         }
     }
 
-    /** Until the queue has read its key, a parked message that came back waits for the holder like any other. */
+    /**
+     * Whether a bucket may be blocked by a requeued message of a parked key. Until the queue has loaded that message
+     * and read its key, it waits for the bucket's holder like any other.
+     */
     private boolean mayAwaitUnread(int bucket, QueueConsumer consumer, long knownParked) {
         List<Item> parked =
                 ready().stream().filter(item -> retries.isParked(item.key)).toList();

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What {@link ElasticStoryTest} does not judge: memory, damage, the table, and what operators see. */
+/** Tests what {@link ElasticStoryTest} does not check: memory, damage, the assignment table, and what operators see. */
 class ElasticQueueTest {
     private static final int BUCKETS = 256;
 
@@ -85,7 +85,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aHandOverWaitsForTheHolderAndIsShownMeanwhile() {
+    void aHandOverWaitsForTheHolderAndAppearsInTheSnapshotMeanwhile() {
         QueueConsumer old = join("old");
         join("new");
         String key = keysOf("old", 1).get(0);
@@ -146,7 +146,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aStalledMembersBacklogIsNeitherReadNorKeptNorThrottlesPublishers() {
+    void aStalledMembersBacklogStaysOnDiskAndDoesNotThrottlePublishers() {
         test.output.keepBytes = 2_000;
         join("stalled", "stalled", 1, 0);
         QueueConsumer healthy = join("healthy", "healthy", 1, 0);
@@ -178,7 +178,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aMessageBehindEachBusyBucketThrottlesNoPublisher() {
+    void oneWaitingMessagePerBusyBucketDoesNotThrottlePublishers() {
         join("m");
         publish("k", "1", "2");
         assertThat(test.queue.statistics().lagBytes()).isZero();
@@ -256,7 +256,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void theTableIsSavedAtMostOnceASecondAndNotAfterADeletion() {
+    void theAssignmentTableIsSavedAtMostOnceASecondAndNotAfterADeletion() {
         IntStream.range(0, 10).forEach(i -> join("m" + i));
         assertThat(log.tablesSaved).isEqualTo(1);
         assertThat(test.queue.nextDeadline()).isEqualTo(test.now + 1_000);
@@ -286,7 +286,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aDamagedTableCostsOnlyTheAssignment() {
+    void aQueueWithADamagedAssignmentTableStillDeliversItsMessages() {
         publish("k", "1");
         log.table = new byte[] {1, 2, 3};
         test = start(null, 0);
@@ -296,7 +296,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aHoldWithoutAMessageOutlastsABrokenLane() {
+    void aBucketHeldForAMissingMessageStaysHeldWhenItIsClaimedAgain() {
         QueueConsumer consumer = join("m");
         int bucket = snapshot().locate("k".getBytes(UTF_8)).number();
         int attempt = test.queue.claims().holdBucket(new Resumption.Claim(1, 77, 0, bucket), consumer);

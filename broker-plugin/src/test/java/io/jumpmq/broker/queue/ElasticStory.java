@@ -40,7 +40,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Random publishers, consumers, operators and leaders act on one elastic queue, and {@link ElasticModel} judges each step. */
+/**
+ * Random publishers, consumers, operators and leaders act on one elastic queue, and {@link ElasticModel} checks each
+ * step.
+ */
 final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput {
     static final String MEMBERSHIP = "membership events";
 
@@ -106,7 +109,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private int lastToken;
     private int nextId;
 
-    /** Adds the message being published to the model. A page of ids may precede it, so its position is known late. */
+    /**
+     * Adds the message being published to the model. That is deferred because a page of deduplication ids may take a
+     * position first, so the message's position is not known in advance.
+     */
     private Runnable arriving = () -> {};
 
     ElasticStory(long seed) {
@@ -155,7 +161,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         return model.settings.balance() == Balance.LOAD || model.settings.balance() == Balance.AUTO;
     }
 
-    /** Enough traffic and time for the balancer to act. */
+    /** Generates enough traffic, and lets enough time pass, for the balancer to act. */
     private void surge() {
         for (int message = 1; message <= 300; message++) {
             publish();
@@ -222,7 +228,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         deadLetters.add(entry);
     }
 
-    /** A dead letter may wait behind one whose body is being loaded. The log does not see its death unless it has the message. */
+    /**
+     * Tells the model of dead letters that wait behind one whose body is being loaded. The log does not report such a
+     * death unless it has the message.
+     */
     private void noteWaitingDeaths() {
         if (!deadWithoutBody.isEmpty()) {
             for (QueueEntry entry : queue.statistics().heldEntries()) {
@@ -287,7 +296,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         queue.pageOut(keepBytes);
         queue.deliveryMemory().setReleasesBodies(keepBytes <= 4_000);
         if (queue.nextDeadline()
-                <= now) { // Only a load can tell whether the oldest has expired, so the alarm fires at once.
+                <= now) { // Only a load can tell whether the oldest message has expired, so the timer fires at once.
             checkReceivers(snapshot().assignment());
             tick();
             confirmDeadLetters();
@@ -403,7 +412,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         return model.unsettled.stream().filter(which).toList();
     }
 
-    /** The queue delivers after each rejection, but after all requeues. */
+    /**
+     * Settles deliveries in the model and the queue. Only one is rejected at a time, because the queue delivers after
+     * each rejection, whereas it delivers only after all requeues.
+     */
     private void settle(Settlement how, List<Unsettled> settled) {
         List<Unsettled> some = how == Settlement.REJECT ? settled.subList(0, 1) : settled;
         if (how == Settlement.ACK && !some.get(0).holdsBucketOnly()) {
@@ -431,7 +443,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         afterCall("get");
     }
 
-    /** The queue may deliver the next message of the bucket before it returns the fetched one, so the model goes first. */
+    /**
+     * Fetches a message. The model is updated first, because the queue may deliver the bucket's next message before it
+     * returns the fetched one.
+     */
     private Delivery fetch(long expected) {
         Item item = model.removeReady(expected);
         Unsettled standIn = new Unsettled(item, null, null);
@@ -487,7 +502,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         afterCall("memory " + hasMemory + ", keeps " + keepBytes);
     }
 
-    // Operators. The model goes first, because the queue delivers during the call.
+    // Operators. The model is updated first, because the queue delivers during the call.
 
     private void operate(KeyOperations.Action action, int key) {
         byte[] name = ElasticModel.keyName(key).getBytes(UTF_8);
@@ -577,7 +592,11 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         afterCall(consumer.tag() + " left");
     }
 
-    /** @param newcomer the id of the member that a preview calls {@code amq.new-1} */
+    /**
+     * Checks that each bucket has the expected owner.
+     *
+     * @param newcomer the id of the member that a preview calls {@code amq.new-1}
+     */
     private void requireOwners(Assignment expected, String newcomer, String rule) {
         // With auto, any call may end a round and move buckets, and a stalled member gets none.
         boolean isAuto = model.settings.balance() == Balance.AUTO;
@@ -651,7 +670,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     // Leaders.
 
-    /** A move keeps everything. A crash loses transient messages, the log's tail, an acknowledgement and some consumers. */
+    /**
+     * Replaces the leader by a planned move or a crash. A move keeps everything. A crash loses transient messages, the
+     * log's tail, an acknowledgement and some consumers.
+     */
     private void changeLeader() {
         boolean isMove = random.nextBoolean();
         Assignment before = assignment;
@@ -739,7 +761,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         model.consumers.forEach(consumer -> queue.join(consumer, now));
     }
 
-    /** With a consumer that acknowledges, the queue empties and keeps nothing. */
+    /** Empties the queue with a consumer that acknowledges, and checks that nothing is left in memory or in the log. */
     private void drain() {
         hasMemory = true;
         tick();

@@ -35,7 +35,7 @@ class ExpiryTest {
     }
 
     @Test
-    void shorterTimeToLiveCounts() {
+    void theShorterOfTheQueuesAndTheMessagesTimeToLiveApplies() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().messageTtl(100));
         test.publish(Letter.of("short").expiration("10"));
         test.publish(Letter.of("long").expiration("1000"));
@@ -133,7 +133,7 @@ class ExpiryTest {
     }
 
     @Test
-    void changedTimeToLiveIsForNewMessages() {
+    void aChangedTimeToLiveAppliesOnlyToNewMessages() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain());
         test.publish("old");
         test.queue.update(Rules.plain().messageTtl(10).settings(), test.now);
@@ -159,7 +159,7 @@ class ExpiryTest {
     }
 
     @Test
-    void messagesDoNotMakeAQueueUsed() {
+    void publishingDoesNotKeepAQueueFromExpiring() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().expires(100));
         test.pass(99);
         test.publish("a");

@@ -34,7 +34,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void theQueueKnowsWhichConsumerHasAMessage() {
+    void aDeliveryCountsAgainstItsConsumerUntilItIsAcknowledged() {
         QueueConsumer consumer = test.consume("c1", 0);
         test.publish("a");
         Delivery entry = test.channel.taken().get(0);
@@ -112,7 +112,7 @@ class FairDispatchTest {
     }
 
     @Test
-    void prefetchMeansNothingWithoutAcknowledgements() {
+    void thePrefetchLimitIsIgnoredWithAutomaticAcknowledgement() {
         test.queue.add(new QueueConsumer(test.channel, "c1", true, false, 1, false, 0), test.now);
 
         test.publish("a", "b", "c");

@@ -62,7 +62,10 @@ final class KeyedWorkers implements ConsumerEndpoint {
         queue.acknowledge(job.delivery, now);
     }
 
-    /** Publishes and acknowledges a message each millisecond. Returns the busiest consumer's count over the mean. */
+    /**
+     * Publishes and acknowledges a message each millisecond. Returns the busiest consumer's number of messages divided
+     * by the mean.
+     */
     double flow(int messages) {
         Map<QueueConsumer, Integer> counts = new HashMap<>();
         for (int i = 0; i < messages; i++, now++) {

@@ -21,7 +21,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What counts as lag, for {@code x-balance=auto} and the verdict. The module stats-tests has the cases under load. */
+/**
+ * Tests what counts as lag, for {@code x-balance=auto} and for the queue's {@link Verdict}. The module stats-tests has
+ * the cases under load.
+ */
 class LagTest {
     private static final String BAD = "bad";
 
@@ -49,7 +52,10 @@ class LagTest {
         test.publish(Letter.of(key).key(key));
     }
 
-    /** Each tenth of a second brings a new key and the bad one. The working members acknowledge all but the bad one. */
+    /**
+     * Publishes a message with a new key and one with the bad key every tenth of a second. The working members
+     * acknowledge all but those with the bad key.
+     */
     private void run(int seconds, Consumer<Delivery> onBad) {
         for (int step = 0; step < 10 * seconds; step++) {
             publish("k" + keys++);
@@ -81,7 +87,7 @@ class LagTest {
     }
 
     @Test
-    void aParkedKeyIsStuckAndNeedsNoConsumer() {
+    void aParkedKeyIsReportedAsStuckAndNotAsANeedForConsumers() {
         RetrySettings retry = new RetrySettings(RetrySettings.Type.ALL, 3_600_000, 3_600_000, 1, false);
         test = new QueueUnderTest(rules().retry(retry));
         joinWorking("a");

@@ -44,7 +44,7 @@ final class LeaderUnderTest {
     final SuccessiveLeaders leaders;
     long epoch = 1;
 
-    /** The only loop of the leader's node. */
+    /** The origin for the only loop of the leader's node. */
     final Client here;
 
     LeaderUnderTest(Map<String, Object> arguments) throws IOException {
@@ -78,7 +78,7 @@ final class LeaderUnderTest {
         return new LeaderUnderTest(all);
     }
 
-    /** The only loop of another connected node. */
+    /** Connects another node, and returns the origin for its only loop. */
     Client connect(int number) {
         NodeId other = new NodeId(new UUID(1, number));
         leaders.connected.add(other);
@@ -196,7 +196,7 @@ final class LeaderUnderTest {
             resume(Resumption.Replaced.NOTHING);
         }
 
-        /** Resumes its consumer, and claims what that holds. */
+        /** Resumes its consumer, and claims that consumer's unsettled deliveries. */
         void resume(Resumption.Replaced replaced) {
             long replaces = replaced.consumers().isEmpty() ? 0 : consumer;
             List<Resumption.Consumer> consumers = terms == null

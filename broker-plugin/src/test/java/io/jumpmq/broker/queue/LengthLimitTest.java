@@ -52,7 +52,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void deliveredMessagesDoNotCount() {
+    void unacknowledgedMessagesDoNotCountTowardsTheLimit() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().maxLength(1));
         test.consume("c1", 3);
 
@@ -63,7 +63,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void requeuedMessagesCountAgain() {
+    void requeuedMessagesCountTowardsTheLimitAgain() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().maxLength(1).deadLettering());
         QueueConsumer consumer = test.consume("c1", 1);
         test.publish("a", "b");

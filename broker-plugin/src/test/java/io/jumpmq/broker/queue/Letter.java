@@ -31,7 +31,7 @@ final class Letter {
         return this;
     }
 
-    /** Each character becomes one byte. */
+    /** Sets the message id. Each character becomes one byte. */
     Letter id(String messageId) {
         id = messageId;
         return this;

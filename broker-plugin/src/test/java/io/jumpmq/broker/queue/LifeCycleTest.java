@@ -39,7 +39,7 @@ class LifeCycleTest {
     }
 
     @Test
-    void otherQueuesOutliveTheirConsumers() {
+    void aQueueWithoutAutoDeleteOutlivesItsConsumers() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain());
 
         test.queue.remove(test.consume("c1", 0), test.now);
@@ -82,7 +82,7 @@ class LifeCycleTest {
     }
 
     @Test
-    void deletedQueueAnswersNothing() {
+    void aDeletedQueueIgnoresAllCallsExceptThatItReturnsCredit() {
         QueueUnderTest test =
                 new QueueUnderTest(Rules.plain().autoDelete().expires(10).deadLettering());
         QueueConsumer limited = test.consumeLimited("c1");

@@ -65,7 +65,7 @@ class MessageQueueModelTest {
         }
     }
 
-    /** Some 100,000 steps, in queues of many kinds. */
+    /** Runs some 100,000 steps, on queues with many different settings. */
     @Test
     void queueBehavesAsItsModel() {
         Random natures = new Random(
@@ -109,7 +109,7 @@ class MessageQueueModelTest {
         return settings(random, rules.settings());
     }
 
-    /** Settings that keep what is fixed at declaration, and differ in what a policy can change. */
+    /** Returns random settings that keep what is fixed at declaration, and differ in what a policy can change. */
     private static QueueSettings settings(Random random, QueueSettings nature) {
         Rules rules = Rules.like(nature);
         rules = random.nextInt(3) == 0 ? rules.messageTtl(20L * random.nextInt(4)) : rules;

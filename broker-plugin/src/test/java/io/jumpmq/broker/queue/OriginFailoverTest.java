@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What an origin confirms, resends and claims, against successive leaders on its own node. */
+/** Tests what an origin confirms, resends and claims when leaders on its own node replace each other. */
 class OriginFailoverTest {
     private final LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
     private final QueueRecord queue = test.node.vhost().requireQueue("q");
@@ -101,7 +101,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void aConsumerKeepsItsDeliveriesAndItsPrefetchLimit() {
+    void aConsumerKeepsItsDeliveriesAndItsPrefetchLimitAcrossAFailover() {
         holdTwo();
         publish("3");
         test.failOver();
@@ -113,7 +113,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void aCommitWaitsForTheNextLeaderWhetherOrNotTheLastOneAppliedIt() {
+    void aTransactionalAckWaitsForTheNextLeaderWhetherOrNotTheLastOneAppliedIt() {
         holdTwo();
         test.withholdSafety(true);
         commit("1");
@@ -142,7 +142,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void aCommitFailsIfItsClaimCameTooLate() {
+    void aTransactionalAckFailsIfItsOriginResumedTooLateToClaimTheDelivery() {
         holdTwo();
         test.failOver();
 
@@ -171,7 +171,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void aCommitFailsIfItsChannelReturnsTheDelivery() {
+    void aTransactionalAckFailsIfItsChannelClosesAndRequeuesTheDelivery() {
         holdTwo();
         Delivery delivery = test.here.held.get("1");
         test.run(() -> {
@@ -241,7 +241,7 @@ class OriginFailoverTest {
         answers.clear();
     }
 
-    /** Acknowledges a delivery as a transaction does, which learns whether that has become safe. */
+    /** Acknowledges a delivery as a transaction does, and records whether the acknowledgement becomes safe. */
     private void commit(String body) {
         Delivery delivery = test.here.held.get(body);
         test.run(() -> {

@@ -47,7 +47,10 @@ class PagingTest {
         /** The positions that it has but cannot read. */
         final Set<Long> damaged = new HashSet<>();
 
-        /** A quorum queue's deleted range may include messages of its other priority, which are purged next. */
+        /**
+         * The positions that a range deletion has removed. In a quorum queue the range may include messages of the
+         * other priority, which the purge deletes next.
+         */
         private final Set<Long> inDeletedRange = new HashSet<>();
 
         long now = NOW;
@@ -351,7 +354,7 @@ class PagingTest {
     }
 
     @Test
-    void newMessagesStayInMemoryOnlyBehindAShortPagedOutStretch() {
+    void newMessagesStayInMemoryOnlyIfFewPagedOutMessagesPrecedeThem() {
         output.keepBytes = 10L * Message.OVERHEAD_BYTES;
         IntStream.range(0, 5).forEach(i -> queue.publish(message(i, false), null, NOW));
         queue.pageOut(0);
@@ -400,7 +403,7 @@ class PagingTest {
     }
 
     @Test
-    void aRequeuedMessageIsLoadedHoweverManyFollowIt() {
+    void aRequeuedAndPagedOutMessageIsLoadedEvenIfALargeMessageFollowsInMemory() {
         publish(0, 1);
         queue.settle(Settlement.REQUEUE, List.of(Objects.requireNonNull(queue.get(false, NOW))), NOW);
         queue.pageOut(0);

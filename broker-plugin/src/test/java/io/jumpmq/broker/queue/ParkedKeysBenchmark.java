@@ -19,7 +19,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The queue core's CPU time for a message of a healthy key, beside parked keys. The log stores nothing. */
+/**
+ * Measures the queue core's CPU time for each message of a healthy key while other keys are parked. The log stores
+ * nothing.
+ */
 @Tag("sweep")
 class ParkedKeysBenchmark {
     private static final int KEYS = 100_000;
@@ -107,7 +110,7 @@ class ParkedKeysBenchmark {
 
     @Test
     @SuppressWarnings("SystemOut")
-    void measure() {
+    void measureCpuTimePerMessageWithAndWithoutParkedKeys() {
         List<Subject> subjects = List.of(new Subject(0), new Subject(1_000), new Subject(10_000));
         double[][] nanos = new double[subjects.size()][ROUNDS];
         for (int round = -WARM_UP; round < ROUNDS; round++) {

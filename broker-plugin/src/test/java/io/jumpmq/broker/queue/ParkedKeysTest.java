@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What {@link ElasticStoryTest} does not judge of failing keys: fairness, limits, memory, and what operators see. */
+/**
+ * Tests what {@link ElasticStoryTest} does not check about failing keys: fairness, limits, memory, and what operators
+ * see.
+ */
 class ParkedKeysTest {
     private static final RetrySettings RETRY =
             new RetrySettings(RetrySettings.Type.ALL, 10, 10, RetrySettings.LINEAR, false);
@@ -55,7 +58,10 @@ class ParkedKeysTest {
         return delivery;
     }
 
-    /** Requeues the bad ones among the next deliveries, acknowledges the others, and returns the keys of all. */
+    /**
+     * Settles the next deliveries: it requeues those whose keys start with "bad", and acknowledges the others. Returns
+     * the keys of all.
+     */
     private List<String> work(int deliveries, int millisEach) {
         List<String> keys = new ArrayList<>();
         for (int i = 0; i < deliveries; i++) {
@@ -82,7 +88,7 @@ class ParkedKeysTest {
 
     @ParameterizedTest
     @EnumSource
-    void moreRetriesThanTheConsumerCanTakeLeaveOtherKeysAShare(Balance balance) {
+    void otherKeysStillGetAShareWhenRetriesExceedTheConsumersCapacity(Balance balance) {
         start(4096, balance, RETRY);
         IntStream.range(0, 100).forEach(i -> publish("bad" + i));
         IntStream.range(0, 2_000).forEach(i -> publish("good" + i % 500));
@@ -91,7 +97,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void aHungConsumersKeyCountsOnceUntilItIsAcknowledged() {
+    void aHungConsumersKeyCountsAsOneStuckKeyUntilItIsAcknowledged() {
         start(16, Balance.KEYS, RetrySettings.NONE);
         publish("bad");
         Delivery hung = next();
@@ -134,7 +140,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void aMembersOldestMessageMayBeParked() {
+    void parkedMessagesCountForTheAgeOfAMembersOldestMessage() {
         start(16, Balance.KEYS, RETRY);
         test.queue.keys().pause(BAD, test.now);
         publish("bad");
@@ -146,7 +152,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void aSingleRetryPassesTheBacklog() {
+    void aSingleDueRetryIsDeliveredAheadOfTheBacklog() {
         start(4096, Balance.KEYS, RETRY);
         publish("bad");
         IntStream.range(0, 500).forEach(i -> publish("good" + i));
@@ -186,7 +192,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void beyondTheLimitAFailingKeyHoldsItsBucketUntilAnotherResumes() {
+    void beyondTheLimitOfParkedKeysAFailingKeyBlocksItsBucketUntilAnotherResumes() {
         start(16, Balance.KEYS, RETRY);
         for (int i = 0; i < KeyOperations.MAX_PARKED_KEYS; i++) {
             publish("bad" + i);
@@ -233,7 +239,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void messagesWhoseKeysAreOnlyOnDiskMayBeWaiting() {
+    void pagedOutMessagesCountOnlyInWaitingAtMostUntilTheirKeysAreRead() {
         start(16, Balance.KEYS, RETRY);
         List.of("bad", "bad", "bad").forEach(this::publish);
         Delivery first = next();

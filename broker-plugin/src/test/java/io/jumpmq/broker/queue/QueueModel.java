@@ -127,7 +127,7 @@ final class QueueModel implements QueueSubject {
         return clients.values().stream().filter(which).toList();
     }
 
-    /** How many messages have been taken in. */
+    /** How many positions have been assigned to messages. */
     int positions() {
         return (int) positions;
     }
@@ -151,7 +151,10 @@ final class QueueModel implements QueueSubject {
                 && (active == null || (active == client && challenger() == null));
     }
 
-    /** In a quorum queue, the first of the highest priority if that is above the single active consumer's. */
+    /**
+     * The consumer that is to take over from a quorum queue's single active consumer: the oldest of the highest
+     * priority, if that priority is higher than the active one's. Otherwise null.
+     */
     private @Nullable Client challenger() {
         if (active == null || !settings.quorum() || !settings.singleActiveConsumer()) {
             return null;

@@ -9,10 +9,10 @@ import java.util.List;
  * implement it, and their answers must be equal.
  */
 interface QueueSubject {
-    /** A consumer's terms. */
+    /** A consumer's options. */
     record Terms(boolean noAck, boolean exclusive, int prefetch, boolean limited, int priority) {}
 
-    /** A message's properties; -1: none. */
+    /** A message's properties; -1 means that a property is not set. */
     record Mail(boolean persistent, int priority, int expiration) {}
 
     void publish(int id, Mail mail, Message message, long now);

@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.port.Settlement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A queue with everything around it that a test wants to see, and a clock that the test moves. */
+/** A queue with a recording channel, a recording output, and a clock that the test advances. */
 final class QueueUnderTest {
     static final long START = 1_000_000;
 

@@ -32,7 +32,7 @@ class QuorumPriorityTest {
         Stream.of(bodies.split(" ")).forEach(body -> test.publish(letter(body)));
     }
 
-    /** The next message, once the log has brought it; null if there is none. */
+    /** Fetches the next message, after loading it from the log if necessary; null if there is none. */
     private Delivery fetch() {
         for (int loads = 0; test.queue.awaitsLoad(false, test.now); loads++) {
             assertThat(loads).as("loads for one message").isLessThan(100);
@@ -41,7 +41,7 @@ class QuorumPriorityTest {
         return test.queue.get(false, test.now);
     }
 
-    /** Redelivered messages are marked with "!". */
+    /** Fetches all messages, and returns their bodies. Redelivered messages are marked with "!". */
     private String fetchAll() {
         List<String> bodies = new ArrayList<>();
         for (Delivery next = fetch(); next != null; next = fetch()) {
@@ -101,7 +101,7 @@ class QuorumPriorityTest {
     }
 
     @Test
-    void atAStopThePassedBacklogDoesNotCountAsDelivered() {
+    void atAStopNormalMessagesThatUrgentOnesOvertookAreNotMarkedAsDelivered() {
         publish("n1 n2 u1 u2");
         test.acknowledge(fetch());
         assertThat(test.queue.noteSeen()).isEqualTo(-1);

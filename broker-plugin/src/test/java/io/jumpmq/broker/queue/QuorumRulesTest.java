@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class QuorumRulesTest {
     @Test
-    void everyReturnCounts() {
+    void everyRequeueRaisesTheDeliveryCount() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum());
         test.publish("a");
 
@@ -33,7 +33,7 @@ class QuorumRulesTest {
     }
 
     @Test
-    void theServersDefaultLimitIsForQuorumQueuesThatSetNone() {
+    void theDefaultDeliveryLimitAppliesOnlyToQuorumQueuesThatSetNone() {
         assertThat(readyAfterTwoReturns(Rules.plain().quorum())).isZero();
         assertThat(readyAfterTwoReturns(Rules.plain().quorum().deliveryLimit(Integer.MAX_VALUE)))
                 .isOne();
@@ -49,7 +49,7 @@ class QuorumRulesTest {
     }
 
     @Test
-    void limitItselfMayBeReached() {
+    void aMessageRequeuedExactlyAsOftenAsTheDeliveryLimitIsKept() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().quorum().deliveryLimit(2));
         test.publish("a");
 
@@ -69,7 +69,7 @@ class QuorumRulesTest {
     }
 
     @Test
-    void classicQueueKnowsNoLimit() {
+    void aClassicQueueIgnoresTheDeliveryLimit() {
         QueueUnderTest test = new QueueUnderTest(Rules.plain().deliveryLimit(1).deadLettering());
         test.publish("a");
 
@@ -79,7 +79,7 @@ class QuorumRulesTest {
     }
 
     @Test
-    void rejectionIsNotAReturn() {
+    void aRejectionDoesNotRaiseTheDeliveryCount() {
         QueueUnderTest test =
                 new QueueUnderTest(Rules.plain().quorum().deliveryLimit(2).deadLettering());
         test.publish("a");

@@ -38,7 +38,7 @@ public final class RecordingChannel implements ConsumerEndpoint {
         events.add(consumer.tag() + " returns " + count);
     }
 
-    /** The bodies delivered since the last time. */
+    /** The bodies delivered since deliveries were last taken. */
     List<String> bodies() {
         List<String> bodies = new ArrayList<>();
         for (Delivery entry : taken()) {
@@ -47,14 +47,14 @@ public final class RecordingChannel implements ConsumerEndpoint {
         return bodies;
     }
 
-    /** The entries delivered since the last time. */
+    /** Returns and forgets the deliveries since the last call. */
     List<Delivery> taken() {
         List<Delivery> taken = List.copyOf(deliveries);
         deliveries.clear();
         return taken;
     }
 
-    /** What happened since the last time. */
+    /** Returns and forgets the {@link #events} since the last call. */
     List<String> heard() {
         List<String> heard = List.copyOf(events);
         events.clear();

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** With replicas, a confirm means that the message is safe, or that a consumer has taken it for good. */
 class ReplicatedConfirmsTest {
     @Test
-    void anAcknowledgementConfirmsEarly() throws IOException {
+    void anAcknowledgedMessageIsConfirmedBeforeItIsSafeButARejectedOneIsNot() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.withholdSafety(true);
         test.here.subscribe(0, false);
@@ -29,7 +29,7 @@ class ReplicatedConfirmsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x-max-length", "x-message-ttl"})
-    void aDroppedMessageIsConfirmedOnlyWhenThatIsSafe(String limit) throws IOException {
+    void aDroppedMessageIsConfirmedOnlyWhenTheDropIsSafe(String limit) throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of(limit, 0));
         test.withholdSafety(true);
         test.here.publish(1);
@@ -41,7 +41,7 @@ class ReplicatedConfirmsTest {
     }
 
     @Test
-    void aPurgeAndItsMessagesAreAnsweredOnlyWhenThatIsSafe() throws IOException {
+    void aPurgeIsAnsweredAndItsMessagesAreConfirmedOnlyWhenThePurgeIsSafe() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.withholdSafety(true);
         test.here.publish(1);
@@ -55,7 +55,7 @@ class ReplicatedConfirmsTest {
     }
 
     @Test
-    void aCheckpointIsAnsweredWhenSafeWithThePositionAtItsTime() throws IOException {
+    void aCheckpointIsAnsweredOnceSafeWithTheNextPositionAtTheTimeOfTheRequest() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.withholdSafety(true);
         test.here.publish(1);

@@ -72,7 +72,7 @@ class ResentPublishesTest {
     }
 
     @Test
-    void theSameLeaderRemembersPublishesThatHaveLeft() throws IOException {
+    void theSameLeaderRecognizesAResendOfAConsumedMessage() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.here.resendFrom = test.leader().nextPosition();
         test.here.publish(1);

@@ -45,7 +45,7 @@ class ResignationTest {
     }
 
     @Test
-    void confirmsFollowTheLogAfterResigning() throws IOException {
+    void aResignedLeaderStillConfirmsMessagesThatBecomeSafe() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.withholdSafety(true);
         test.here.publish(1);
@@ -57,7 +57,7 @@ class ResignationTest {
     }
 
     @Test
-    void anAbandonedLeaderAnswersWhatWaitsAndFreesItsMemory() throws IOException {
+    void anAbandonedLeaderAnswersPendingRequestsAndFreesItsMemory() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.withholdSafety(true);
         test.here.send(1, false, Letter.of("x".repeat(200_000)));
@@ -89,7 +89,7 @@ class ResignationTest {
     }
 
     @Test
-    void aHandOverKeepsTransientMessagesAndExactRedeliveryMarks() throws IOException {
+    void aLeaderTransferKeepsTransientMessagesAndExactRedeliveredFlags() throws IOException {
         LeaderUnderTest test = new LeaderUnderTest(Map.of());
         test.here.send(1, false, Letter.of("held"));
         test.ask((Receiver<QueueReply<Fetched>> answer) -> test.leader().get(test.loop(), false, answer));

@@ -18,10 +18,13 @@ final class RetryModel {
 
     private record Wait(Item item, long dueMillis) {}
 
-    /** A consumer's delivery of a suspect. It is alone until that time. */
+    /**
+     * A delivery of a message that is suspected of crashing workers. Its consumer gets nothing else until {@code
+     * untilMillis}.
+     */
     private record Trial(Item item, long untilMillis) {}
 
-    /** The suspects, with their rounds. */
+    /** The messages that are suspected of crashing workers, each with the round of its next trial. */
     private final Map<Item, Integer> suspects = new HashMap<>();
 
     private final Map<QueueConsumer, Trial> trials = new HashMap<>();
@@ -47,12 +50,12 @@ final class RetryModel {
         return item.failures > deliveryLimit && !settings.pausesAtLimit();
     }
 
-    /** Whether a consumer must wait for a suspect that it has. */
+    /** Whether a consumer must get nothing more until it has settled a suspect. */
     boolean isAlone(QueueConsumer consumer, long nowMillis) {
         return trials.containsKey(consumer) && trials.get(consumer).untilMillis > nowMillis;
     }
 
-    /** Whether a suspect beyond the first round is out, so that others of its kind wait. */
+    /** Whether a trial of a round after the first is running, so that other such trials must wait. */
     boolean hasRetrial(long nowMillis) {
         return trials.values().stream()
                 .anyMatch(trial -> trial.untilMillis > nowMillis && suspects.get(trial.item) > 0);
@@ -116,7 +119,7 @@ final class RetryModel {
         return waits.values().removeIf(wait -> wait.dueMillis <= nowMillis);
     }
 
-    /** A new leader knows only the pauses. */
+    /** Forgets all delays and suspects, since a new leader knows only the pauses. */
     void restart() {
         release(AT_LIMIT - 1);
         suspects.clear();

@@ -81,7 +81,7 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void successorWaitsForWhatACancelledConsumerHolds() {
+    void theSuccessorWaitsForACancelledConsumersUnsettledDeliveries() {
         QueueConsumer first = test.consume("c1", 2);
         test.consume("c2", 0);
         test.publish("a", "b", "c");
@@ -98,7 +98,7 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void successorDoesNotWaitLongForWhatACancelledConsumerKeeps() {
+    void theSuccessorStopsWaitingForACancelledConsumerAfterATimeout() {
         QueueConsumer first = test.consume("c1", 1);
         test.consume("c2", 0);
         test.publish("a", "b");
@@ -115,7 +115,7 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void successorIsNotFromTheSameChannel() {
+    void consumersOfAClosingChannelAreSkippedWhenTheSuccessorIsChosen() {
         QueueConsumer first = test.consume("c1", 0);
         QueueConsumer second = test.consume("c2", 0);
         QueueConsumer third = test.consume("c3", 0);

@@ -13,7 +13,7 @@ import java.util.Map;
 
 /** A log in which nothing is durable before a test says so. */
 class SlowLog implements MessageLog {
-    /** {@code "+body"} and {@code "-body"}. */
+    /** The calls so far, such as {@code "+body"} for an append and {@code "-body"} for a deletion. */
     final List<String> records = new ArrayList<>();
 
     private final Map<Long, String> bodies = new HashMap<>();

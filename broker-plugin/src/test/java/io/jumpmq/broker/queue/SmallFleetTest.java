@@ -24,7 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The verdict and {@code x-balance=auto} with three consumers, 200 keys and 20 messages a second. The seed is 1, or {@code -Dseed}. */
+/**
+ * Tests the queue's {@link Verdict} and {@code x-balance=auto} with three consumers, 200 keys and 20 messages a second.
+ * The seed is 1, or {@code -Dseed}.
+ */
 class SmallFleetTest {
     private static final int STEP_MILLIS = 10;
     private static final int ARRIVAL_MILLIS = 50;
@@ -87,7 +90,7 @@ class SmallFleetTest {
         test.publish(Letter.of(key).key(key));
     }
 
-    /** Returns the verdict after each second. */
+    /** Simulates this many seconds of traffic, and returns the verdict after each. */
     private List<Verdict> run(int seconds, Supplier<String> keys) {
         List<Verdict> verdicts = new ArrayList<>();
         for (int second = 0; second < seconds; second++) {
@@ -111,7 +114,7 @@ class SmallFleetTest {
     /** With 60 ms, the key's owner seems half as fast as the others, as it does when it waits for round trips. */
     @ParameterizedTest
     @ValueSource(ints = {30, 60})
-    void aKeyThatHasCooledIsTheCauseUntilItsBacklogIsGone(int ownerMillis) {
+    void aFormerlyHotKeyIsReportedAsHotUntilItsBacklogIsGone(int ownerMillis) {
         start(Balance.AUTO, 250, 30);
         workers.get(IDS.indexOf(snapshot().locate(HOT.getBytes(UTF_8)).owner())).millis = ownerMillis;
         IntStream.range(0, 4_000).forEach(i -> publish(HOT));
@@ -155,7 +158,7 @@ class SmallFleetTest {
     /** Without a prefetch limit, the member must first finish the messages that it has taken. */
     @ParameterizedTest
     @CsvSource({"1, 20", "0, 45"})
-    void aSlowMemberIsNamedAndSoonRelieved(int prefetch, int seconds) {
+    void aSlowMemberIsReportedAndTheQueueSoonKeepsUpAgain(int prefetch, int seconds) {
         start(Balance.AUTO, prefetch, 30);
         workers.get(0).millis = 500;
         List<Verdict> verdicts = run(120, this::anyKey);

@@ -33,7 +33,7 @@ class WaitingDeadLettersTest {
     }
 
     @Test
-    void theLengthLimitHoldsWithoutCredit() {
+    void theLengthLimitIsEnforcedWhileDeadLettersWaitForCredit() {
         QueueUnderTest test = queue(Rules.plain().maxLength(5));
         test.output.hasCredit = false;
         for (String body : bodies(50)) {
@@ -69,7 +69,7 @@ class WaitingDeadLettersTest {
     }
 
     @Test
-    void theLogKnowsThatAWaitingMessageIsDead() {
+    void aDeadLetterThatWaitsForCreditIsRecordedAsDeadInTheLog() {
         QueueUnderTest test = queue(Rules.plain().quorum());
         test.output.hasCredit = false;
         test.reject(test.consumeOne("a"));
@@ -91,7 +91,7 @@ class WaitingDeadLettersTest {
     }
 
     @Test
-    void deletingTheQueueSendsWhatWaitsInMemory() {
+    void deletingTheQueueSendsTheDeadLettersThatWaitInMemory() {
         QueueUnderTest test = queue(Rules.plain().maxLength(0));
         test.output.hasCredit = false;
         test.publish(bodies(3));

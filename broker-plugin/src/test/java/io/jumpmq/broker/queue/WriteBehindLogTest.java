@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue whose log holds messages back, with a clock that the test moves and a disk that flushes when it is told to. */
 class WriteBehindLogTest {
-    /** With this many unconfirmed messages, a publisher can bear the longest delay. */
+    /** With this many unconfirmed messages, a publisher's messages may be held back for the longest time. */
     private static final int MANY = 1_000;
 
     private static final long LONGEST_MILLIS = 45;
@@ -148,7 +148,7 @@ class WriteBehindLogTest {
         test.queue.durable(appended);
     }
 
-    /** A first message shows how quick the consumer is, and how much longer the disk takes. */
+    /** Sends a first message, from which write-behind measures the consumer's time and the disk's additional time. */
     private void learn(long consumerMillis, long moreDiskMillis) {
         Delivery first = publish("first", 1);
         pass(consumerMillis);
@@ -206,7 +206,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void aConsumerThatIsSlowerThanTheDiskIsAwaitedOnlyWithManyUnconfirmed() {
+    void withAConsumerSlowerThanTheDiskAMessageIsHeldBackOnlyIfManyAreUnconfirmed() {
         learn(5, 0);
         publish("alone", 1);
         publish("one of many", MANY);
@@ -215,7 +215,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void aSlowDiskIsWorthALongerWait() {
+    void withASlowDiskAMessageIsHeldBackEvenForASlowerConsumer() {
         learn(5, 20);
         publish("alone", 1);
 
@@ -243,7 +243,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void theDiskIsTimedNowAndThen() {
+    void aMessageIsWrittenPeriodicallyToMeasureTheDisk() {
         learn(0, 0);
         for (int millis = 0; millis <= 1_000; millis++) {
             acknowledge(publish("m", 1));
@@ -301,10 +301,10 @@ class WriteBehindLogTest {
         assertThat(disk.records).containsExactly("+a", "^a");
     }
 
-    /** A former leader may send a message again, and wait for all that the queue has accepted. */
+    /** Runs random publishes, acknowledgements and flushes. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void eachIsConfirmedOnceAndOnlyWhenItIsSafe(long seed) {
+    void eachMessageIsConfirmedOnceAndOnlyWhenItIsSafe(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Delivery> open = new ArrayList<>();
         int published = 0;

@@ -37,7 +37,7 @@ public final class IdRecovery {
             pagePosition = record.position();
             pageMillis = millis;
         } else {
-            storage.states().delete(record.position()); // Transient ids were stored only to move the queue to this node.
+            storage.states().delete(record.position()); // Transient ids were stored only for a move.
         }
     }
 

@@ -31,7 +31,7 @@ class RoundRobinTest {
     }
 
     @Test
-    void joiningTwiceIsJoiningOnce() {
+    void aSecondJoinHasNoEffect() {
         QueueConsumer first = enter(0);
         QueueConsumer second = enter(0);
 

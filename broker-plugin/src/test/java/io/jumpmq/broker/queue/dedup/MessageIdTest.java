@@ -32,7 +32,7 @@ class MessageIdTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void theHeaderCountsBeforeTheMessageIdInEveryForm(MessageFormat format) {
+    void theDeduplicationHeaderOverridesTheMessageIdWhateverItsType(MessageFormat format) {
         MessageId expected = of(BasicFormat.INSTANCE, "42", null);
 
         assertThat(Stream.of("42", 42, 42L, "42".getBytes(UTF_8)).map(header -> of(format, "other", header)))

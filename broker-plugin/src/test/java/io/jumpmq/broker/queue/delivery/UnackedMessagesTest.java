@@ -28,7 +28,7 @@ class UnackedMessagesTest {
     }
 
     @Test
-    void anAttemptIsRemovedOnceAndNeverRemovesAnother() {
+    void aDeliveryIsRemovedOnlyOnceAndOnlyByItsOwnAttemptNumber() {
         QueueEntry entry = entry(5);
         int first = unacked.add(entry);
         assertThat(unacked.take(5, first + 1)).isNull();
@@ -43,7 +43,10 @@ class UnackedMessagesTest {
         assertThat(unacked.count()).isZero();
     }
 
-    /** One of many consumers that does not acknowledge leaves positions with a stride that may be a power of two. */
+    /**
+     * The strides imitate one of many consumers that does not acknowledge. Its positions are evenly spaced, possibly by
+     * a power of two.
+     */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 1024, 1L << 32, 1_000_003})
     void behavesLikeAMap(long stride) {

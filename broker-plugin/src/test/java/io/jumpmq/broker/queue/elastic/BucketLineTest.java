@@ -18,7 +18,7 @@ class BucketLineTest {
     }
 
     @Test
-    void aBucketPassesOnWithItsHoldersLastSettlement() {
+    void aBucketOpensToOtherConsumersWhenItsHolderSettlesItsLastDelivery() {
         line.hold(one, 1);
         line.release(line.hold(one, 2));
         assertThat(line.isOpenTo(other, 3, 9)).isFalse();
@@ -39,7 +39,7 @@ class BucketLineTest {
     }
 
     @Test
-    void aSecondClaimantClosesTheBucketEvenToItsHolder() {
+    void aDeliveryHeldByASecondConsumerClosesTheBucketEvenToItsHolder() {
         line.hold(one, 1);
         boolean isWithHolder = line.hold(other, 2);
         assertThat(line.isOpenTo(one, 3, 9)).isFalse();

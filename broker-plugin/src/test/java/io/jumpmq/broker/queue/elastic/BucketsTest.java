@@ -16,7 +16,7 @@ class BucketsTest {
             ElasticSettings.DEFAULT, new ParkedKeys(new MessageKeys(ElasticSettings.DEFAULT), (line, entry) -> {}));
 
     @Test
-    void aFinishedRetryLeavesNoLineBehind() {
+    void anUnparkedKeysEmptyLineIsNoLongerTrackedAsInMemory() {
         KeyLine waiting = parkWithMessage(0);
         for (long key = 1; key <= 100; key++) {
             KeyLine line = parkWithMessage(key);
@@ -28,7 +28,7 @@ class BucketsTest {
     }
 
     @Test
-    void aParkedLineThatWasEmptyCanBePagedOut() {
+    void aParkedKeysLineThatIsEmptiedAndRefilledCanBePagedOut() {
         KeyLine line = parkWithMessage(0);
         removeMessage(line);
         addMessage(line);

@@ -55,7 +55,7 @@ class ConfirmWindowTest {
     }
 
     @Test
-    void aConfirmThatWasSentEarlyDoesNotBreakARun() {
+    void aMultipleAckMaySpanAConfirmThatWasSentEarlier() {
         open(4);
         window.settle(2, true);
         window.settle(4, true);
@@ -77,7 +77,7 @@ class ConfirmWindowTest {
     }
 
     @Test
-    void nothingIsSettledTwice() {
+    void settlingANumberTwiceOrOneThatWasNeverOpenedFails() {
         open(2);
         window.settle(2, true);
         for (long number : new long[] {0, 2, 3}) {
