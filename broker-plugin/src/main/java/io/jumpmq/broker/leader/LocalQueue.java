@@ -46,7 +46,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The port of a queue that runs on this node. It carries each call to the queue's loop, and there to the part that handles it. */
+/**
+ * The port of a queue that runs on this node. It passes each call to the queue's loop, and there to the component that
+ * handles it.
+ */
 public final class LocalQueue implements RunningQueue {
     private final QueueContext context;
     private final QueueRecord queue;
@@ -80,7 +83,7 @@ public final class LocalQueue implements RunningQueue {
     private final long storeId;
     private long activityEntry = QueueActivity.NO_ENTRY;
 
-    /** From the end of its recovery until it resigns. */
+    /** True from the end of its recovery until it resigns. */
     private volatile boolean isServing;
 
     /** See {@link RunningQueue.Factory}. */
@@ -128,12 +131,18 @@ public final class LocalQueue implements RunningQueue {
         noteActivity();
     }
 
-    /** Must follow every change of the queue's statistics. Work that passes through the mailbox calls it by itself. */
+    /**
+     * Records in {@link QueueActivity} that the queue has worked. It must be called after every change of the queue's
+     * statistics; work that passes through the mailbox calls it automatically.
+     */
     private void noteActivity() {
         activityEntry = activity.note(storeId, activityEntry);
     }
 
-    /** Wakes the queue's loop only if there are messages to recover, a deadline to set, or an elastic queue's rates to measure. */
+    /**
+     * Starts a queue without replicas. It wakes the queue's loop only if there are messages to recover, a deadline to
+     * set, barriers to restore, or an elastic queue's rates to measure.
+     */
     @Override
     public void startAlone(Recovered recovered) {
         if (Recovered.NOTHING.equals(recovered)
@@ -394,7 +403,7 @@ public final class LocalQueue implements RunningQueue {
         sendTo(from, consumer, known -> known.consumer().suspend());
     }
 
-    /** Sends work for a consumer, which is dropped if that has left. */
+    /** Sends work for a consumer to the queue's loop. The work is dropped if the consumer has left. */
     private void sendTo(Loop from, long consumer, Consumer<LocalConsumer> work) {
         mailbox.send(from, () -> {
             LocalConsumer known = consumers.get(consumer);
@@ -587,7 +596,10 @@ public final class LocalQueue implements RunningQueue {
         });
     }
 
-    /** Does nothing if the queue has never retired. */
+    /**
+     * Runs an action on the queue's {@link RetirementWatch}, which it creates if the queue is retiring. It does nothing
+     * if the queue has never retired.
+     */
     private void withRetirement(Consumer<RetirementWatch> action) {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         RetirementWatch watch = retirement;
@@ -622,7 +634,10 @@ public final class LocalQueue implements RunningQueue {
         mailbox.submit(() -> core.pageOut(0));
     }
 
-    /** Memory or credit for dead letters is available again. Any thread. */
+    /**
+     * Schedules a tick of the core, because memory or credit for dead letters is available again. Any thread may call
+     * it.
+     */
     private void wake() {
         mailbox.submit(() -> core.tick(loop.nowMillis()));
     }
