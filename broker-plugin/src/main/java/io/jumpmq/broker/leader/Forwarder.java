@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes what leaves a queue for an exchange: dead letters, or delayed messages that are due. On the queue's loop.
+ * Publishes the messages that leave a queue for an exchange: dead letters, or delayed messages that are due. It runs on
+ * the queue's loop.
  */
 final class Forwarder {
     /** Decides what becomes of a message that a target has not taken. */
@@ -30,7 +31,7 @@ final class Forwarder {
          */
         boolean retries(PublishOutcome outcome, @Nullable QueueRecord queue);
 
-        /** {@link Publication#retriesRefusal}. */
+        /** See {@link Publication#retriesRefusal}. */
         default boolean retriesRefusal() {
             return true;
         }
@@ -106,7 +107,10 @@ final class Forwarder {
         return new Route(message, targets.isEmpty() ? List.of(new NoRoute(this, failures)) : targets);
     }
 
-    /** Answers in a call of its own, because the queue's core may be at work. */
+    /**
+     * Passes a target's outcome to the queue's core. It does so in a later call on the loop, because the core may be in
+     * the middle of its work.
+     */
     private void answer(Answer answer, PublishOutcome outcome, @Nullable QueueRecord queue, Failures failures) {
         mailbox.send(
                 loop,
@@ -123,7 +127,7 @@ final class Forwarder {
                 this::countAnswer);
     }
 
-    /** Counts a message that another part of the leader sends, until {@link #countAnswer}. */
+    /** Counts a message that another part of the leader sends as in flight, until {@link #countAnswer} is called. */
     void countSent() {
         unanswered++;
     }
@@ -158,12 +162,18 @@ final class Forwarder {
         return maySend() && !mustAwaitCatalog() && !credit.isBlocked();
     }
 
-    /** False before a hand-over or a stop, after which an unanswered message would be sent again. */
+    /**
+     * Whether forwarding is allowed. It is not just before a leader transfer or a shutdown, after which an unanswered
+     * message would be sent again.
+     */
     boolean maySend() {
         return !isPaused() && context.queues().isForwarding();
     }
 
-    /** While a run of changes is only partly applied, the exchange may lack bindings. */
+    /**
+     * Whether forwarding must wait because the catalog has applied only part of a batch of changes, so that the
+     * exchange may lack bindings. If so, it arranges a call of {@code onCredit}.
+     */
     private boolean mustAwaitCatalog() {
         if (!awaitsCatalog && catalog.isChanging()) {
             awaitsCatalog = true;

@@ -36,13 +36,16 @@ public final class Transfer {
     public interface Source {
         void start(Transfer transfer);
 
-        /** The transfer could send another message now. A source offers only a bounded amount without this call. */
+        /**
+         * Signals that the transfer could send another message now. Without this call, a source offers only a bounded
+         * amount.
+         */
         void request();
 
         void acknowledge(Delivery delivery);
 
         /**
-         * Offers no more, and returns the messages that were not transferred to their places.
+         * Stops offering messages, and requeues those that were not transferred.
          *
          * @param stopped to be run once that and all acknowledgements have taken effect, or the source is lost
          */
@@ -60,7 +63,7 @@ public final class Transfer {
          */
         Sending send(Delivery delivery, Answer answer);
 
-        /** All messages are answered, and no more follow. */
+        /** Called once all messages are answered, and no more will follow. */
         default void stop() {}
     }
 
@@ -81,7 +84,7 @@ public final class Transfer {
         /** The target has refused the message, or the outcome is unknown. */
         void failed(String reason);
 
-        /** The same, from a target that knows the kind of the failure. */
+        /** Reports a failure, from a target that knows its kind. */
         default void failed(PublishOutcome outcome, String reason) {
             failed(reason);
         }
@@ -93,7 +96,7 @@ public final class Transfer {
         void failed(String reason);
 
         /**
-         * The last call. The source has all messages back that were not transferred.
+         * Called last, once the source has requeued all messages that were not transferred.
          *
          * @param problem why the source was lost; null if it was not
          */
@@ -168,14 +171,17 @@ public final class Transfer {
         return waiting.size() + inFlight + failed.size();
     }
 
-    /** For the source: hands over its next message. */
+    /** Takes the source's next message. Only the source calls it. */
     public void offer(Delivery delivery) {
         assert state != State.ENDED : "a source offers nothing after it was stopped";
         waiting.add(delivery);
         resume();
     }
 
-    /** For the source: it has no more messages, or is lost. Messages that were not sent yet return to it. */
+    /**
+     * Ends the transfer because the source has no more messages, or is lost. Messages that were not sent yet return to
+     * it.
+     */
     public void sourceEnded(@Nullable AmqpException cause) {
         if (state != State.STOPPING && state != State.ENDED) {
             state = State.STOPPING;

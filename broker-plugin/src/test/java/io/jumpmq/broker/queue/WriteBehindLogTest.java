@@ -301,7 +301,6 @@ class WriteBehindLogTest {
         assertThat(disk.records).containsExactly("+a", "^a");
     }
 
-    /** Runs random publishes, acknowledgements and flushes. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void eachMessageIsConfirmedOnceAndOnlyWhenItIsSafe(long seed) {

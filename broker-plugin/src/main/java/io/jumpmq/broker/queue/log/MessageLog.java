@@ -28,7 +28,10 @@ public interface MessageLog {
     /** As {@link #delete}, for all from {@code first} to {@code last}. */
     void deleteAll(long first, long last);
 
-    /** Records a requeue. Called only if the queue has a delivery limit. */
+    /**
+     * Records an entry's delivery count after a requeue. It is called only if the queue needs that count after a load
+     * or a restart.
+     */
     void returned(QueueEntry entry);
 
     /** Records that an entry's header has changed since it was appended. */

@@ -8,12 +8,13 @@ import io.jumpmq.broker.queue.stored.Remainder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue as it runs on the node that leads it. Call these methods on the queue's loop, and pass the callbacks of its log on to it.
+ * A queue as it runs on the node that leads it. Call these methods on the queue's loop, and pass the callbacks of its
+ * log on to it.
  *
  * <pre>
- * STARTING -> LEADING    start
- * any      -> RESIGNED   resign: a hand-over has begun
- * any      -> ABANDONED  abandon: another node leads, or may
+ * STARTING -> LEADING     start
+ * any      -> RESIGNED    resign: a leader transfer has begun
+ * any      -> ABANDONED   abandon: another node leads, or may lead
  * </pre>
  */
 public interface QueueLeader extends LeaderPort, LogListener {
@@ -28,33 +29,44 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** A new epoch with the same leader has begun: new messages get no lower position than this. */
     void continueFrom(long firstPosition);
 
-    /** A position above all that this leader has given or recovered, also after it has resigned. */
+    /**
+     * A position above all that this leader has assigned or recovered. It stays valid after the leader has resigned.
+     */
     long nextPosition();
 
-    /** Answers with what is left in the queue, once the removal of all other messages is safe. From any loop. */
+    /**
+     * Answers with the messages that are left in the queue, once the removal of all others is safe. Any loop may call
+     * it.
+     */
     void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
 
     /** Any thread may call it. */
     KeyOperations keys();
 
     /**
-     * An upper bound for the unsettled messages before the barrier of a ring wait's epoch. Any thread may call it, and
-     * the result may be slightly stale.
+     * An upper bound for the number of ready and unsettled messages that were enqueued before a ring wait's epoch
+     * began. Any thread may call it, and the result may be slightly stale.
      */
     long messagesBefore(long epoch);
 
-    /** Whether it blocks publishers, because an ordered ring's wait holds more than its length limit. Any thread. */
+    /**
+     * Whether the queue blocks publishers because its gate holds back more messages than its length limit. Any thread
+     * may call it.
+     */
     boolean isGateFull();
 
-    /** Null unless it is retiring from a ring. Any thread; a moment old. */
+    /**
+     * The progress of the queue's retirement from a ring; null unless it is retiring. Any thread may call it, and the
+     * result may be slightly stale.
+     */
     @Nullable RetirementProgress retirementProgress();
 
     /** Runs an action once all loops of all live nodes have {@linkplain #resume resumed}; not after {@link #resign}. */
     void whenResumed(Runnable action);
 
     /**
-     * An origin's lane has closed. A leader that still waits for resumptions cannot answer that origin's, so it waits
-     * for another one. From any loop.
+     * Reports that an origin's lane has closed. A leader that is still collecting resumptions can no longer answer that
+     * origin's resumption, so it discards it and waits for a new one. Any loop may call it.
      */
     void laneLost(Loop from, long origin);
 
@@ -65,8 +77,8 @@ public interface QueueLeader extends LeaderPort, LogListener {
     boolean mayBeDeleted();
 
     /**
-     * Sends no more dead letters or {@linkplain #redrive redriven messages} for a moment, and returns whether all earlier ones are answered. The next leader would send an
-     * unanswered one again.
+     * Briefly stops sending dead letters and {@linkplain #redrive redriven messages}, and returns whether all earlier
+     * ones are answered. The next leader would send an unanswered one again.
      */
     boolean pauseDeadLetters();
 
@@ -74,17 +86,21 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer);
 
     /**
-     * Moves browsed messages straight to another queue, and drops each after that queue's confirm: a crash can duplicate one, but
-     * not lose it. It ends at the first failure, after a second, or when it is {@linkplain #pauseDeadLetters paused}. From any loop.
+     * Moves browsed messages straight to another queue, and drops each after that queue's confirm: a crash can
+     * duplicate one, but not lose it. The redrive ends at the first failure, after a second, or when it is {@linkplain
+     * #pauseDeadLetters paused}. Any loop may call it.
      */
     void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer);
 
-    /** Sets whether transient messages are appended to the log too, for a move: those in memory at once, and each later one. */
+    /**
+     * Sets whether transient messages are appended to the log too, so that the queue can move to another node with
+     * them. Those in memory are appended at once, and later ones as they arrive.
+     */
     void logEverything(boolean on);
 
     /**
-     * Stops changing the log, and refuses all further work as {@link LeaderPort} describes. Confirms that wait still follow
-     * {@link #durable}.
+     * Stops changing the log, and refuses all further work as {@link LeaderPort} describes. Pending confirms are still
+     * sent when {@link #durable} is called.
      *
      * @return the position up to which messages may have been delivered
      */

@@ -51,7 +51,9 @@ public record StuckKey(
         PAUSED,
         /** Its message was requeued more than once, without a delay. */
         REDELIVERED,
-        /** A consumer of an elastic queue has not settled its message. */
+        /**
+         * A consumer has not settled its message. In a plain queue, only the oldest unacknowledged message is listed.
+         */
         UNACKNOWLEDGED
     }
 }
