@@ -16,9 +16,15 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Both ends of the {@link Transfer} for one {@link Redrive}. A hand-over waits for its messages in flight. On the queue's loop. */
+/**
+ * The source and the target of the {@link Transfer} for one {@link Redrive}. A leader transfer waits for its messages
+ * in flight. It runs on the queue's loop.
+ */
 final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
-    /** An HTTP request waits for the result, so the remaining letters are left to the next one. */
+    /**
+     * The longest duration of one redrive. An HTTP request waits for the result, so the remaining letters are left to
+     * the next redrive.
+     */
     private static final long MAX_MILLIS = 1_000;
 
     private final QueueRequests requests;

@@ -17,9 +17,10 @@ public record Redrive(QueuePort target, boolean mayRefuse, List<Letter> letters)
     public record Letter(LogListener.Stored stored, Message returned, ByteBuffer key) {}
 
     /**
-     * What became of the letters, by their positions. All others are still in their places.
+     * The outcome of the dead letters, by their positions. All others are still in their queue.
      *
-     * @param missing those that were not ready
+     * @param returned the letters that the target has accepted
+     * @param missing the letters that were not ready
      * @param failure why the target did not accept the others; null if they were not sent
      */
     public record Result(
