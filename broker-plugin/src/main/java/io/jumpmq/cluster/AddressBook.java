@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the members listen. The catalog records that, but changing it takes a quorum, and nodes that have all moved have none. So two nodes
- * can also exchange addresses directly. An address counts only if it comes from the member itself, and only until the catalog's record of
- * that member changes. Any thread.
+ * The network addresses of the cluster's members. The catalog records them, but a change needs a quorum, and nodes
+ * whose addresses have all changed cannot form one. So two nodes can also exchange addresses directly. An address is
+ * accepted only from the member itself, and is used only until the catalog's record of that member changes.
+ * Thread-safe.
  */
 final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -84,7 +85,7 @@ final class AddressBook {
         return ByteBufUtil.getBytes(out);
     }
 
-    /** Notes the sender's address, and returns the members as the sender knows them. */
+    /** Records the sender's address, and returns the members as the sender knows them. */
     private List<Member> receive(byte[] message) {
         List<Member> members = MemberCodec.read(Unpooled.wrappedBuffer(message));
         members.stream().limit(1).filter(this::isElsewhere).forEach(this::note);

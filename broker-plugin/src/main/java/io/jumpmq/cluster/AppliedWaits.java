@@ -10,9 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Waits until the reachable members have applied the log up to an index. On the catalog's loop. */
+/** Waits until the reachable members have applied the log up to an index. It runs on the catalog's loop. */
 final class AppliedWaits {
-    /** The default timeout of {@link #propagation}: with the commit before it, an answer takes less than a second. */
+    /**
+     * The default timeout of {@link #propagation}. Together with the commit, it lets a client get its answer within a
+     * second.
+     */
     static final long PROPAGATION_MILLIS = 900;
 
     /** The members as this node sees them. */
@@ -43,7 +46,9 @@ final class AppliedWaits {
     private final Members members;
     private final List<Wait> waits = new ArrayList<>();
 
-    /** The index that a member did not apply in time. The member is late until it reports that index. */
+    /**
+     * For each member that missed a timeout: the index that it had not applied. It is late until it reports that index.
+     */
     private final Map<NodeId, Long> missed = new HashMap<>();
 
     AppliedWaits(Loop loop, Members members) {
@@ -51,7 +56,10 @@ final class AppliedWaits {
         this.members = members;
     }
 
-    /** Completes with the sorted names of the members that are still behind at the timeout, or with none as soon as all have the index. */
+    /**
+     * Waits until all reachable members have applied an index. The result is empty as soon as they have; at the
+     * timeout, it lists the sorted names of those that are still behind.
+     */
     CompletableFuture<List<String>> all(long index, long timeoutMillis) {
         return begin(new Wait(index, false), timeoutMillis);
     }
@@ -82,7 +90,9 @@ final class AppliedWaits {
         return wait.behind;
     }
 
-    /** Ends the waits that are over. To be called when a member's index or reachability has changed. */
+    /**
+     * Completes the waits that no member delays any more. Call it when a member's index or reachability has changed.
+     */
     void update() {
         missed.entrySet()
                 .removeIf(late -> members.appliedIndex(late.getKey()) >= late.getValue() || hasLeft(late.getKey()));
@@ -92,7 +102,7 @@ final class AppliedWaits {
         over.forEach(wait -> wait.behind.complete(List.of()));
     }
 
-    /** A node's report is dropped when it leaves the cluster. */
+    /** Whether a node has left the cluster: it is unreachable, and its status report was dropped. */
     private boolean hasLeft(NodeId node) {
         return members.appliedIndex(node) < 0
                 && members.reachable().stream().noneMatch(member -> member.id().equals(node));

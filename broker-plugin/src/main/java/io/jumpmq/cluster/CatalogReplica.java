@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The catalog as the state machine of the cluster's log. It decides each request in log order, stores the changes
- * together with the applied index, and applies them. If it cannot continue, or its rings differ from the leader's, it
- * stops following the log and keeps serving its current state. It runs on the catalog's loop.
+ * The catalog as the state machine of the cluster's Raft log. It evaluates each request in log order, stores the
+ * resulting changes together with the applied index, and applies them. If it cannot continue, or its rings differ from
+ * the leader's, it stops following the log and keeps serving its current state. It runs on the catalog's loop.
  */
 final class CatalogReplica implements StateMachine {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -97,12 +97,12 @@ final class CatalogReplica implements StateMachine {
         return appliedIndex;
     }
 
-    /** How many bytes the entries have that a snapshot would replace. */
+    /** The size of the entries since the last snapshot. */
     long entryBytes() {
         return entryBytes;
     }
 
-    /** Why it no longer follows the log; empty while it does. */
+    /** Why this replica no longer follows the log; empty while it does. */
     String alarm() {
         return alarm;
     }
@@ -124,8 +124,8 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * A replica that diverged before a restart must neither apply entries nor lead, because its digests would stop the
-     * healthy nodes.
+     * Stops following the log if this replica has diverged, even before a restart. It must neither apply entries nor
+     * lead, because its ring digests would stop the healthy nodes.
      */
     void stopIfDiverged() {
         Change.Diverged diverged = machine.catalog().cluster().diverged();
@@ -135,8 +135,8 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * A majority has forgotten entries that this node has applied. It stops for good: following their catalog would erase messages that
-     * only this node may have.
+     * Stops following the log permanently, because a majority has lost entries that this node has applied. Following
+     * the majority's catalog would erase messages that only this node may have.
      */
     void contradicted() {
         if (alarm.isEmpty()) {
@@ -233,7 +233,7 @@ final class CatalogReplica implements StateMachine {
         return true;
     }
 
-    /** Whether a request must be skipped: it was decided before, or its node has restarted or left the cluster. */
+    /** Whether a request must be skipped: it was evaluated before, or its node has restarted or left the cluster. */
     private boolean isKnown(Request request) {
         Catalog catalog = machine.catalog();
         Incarnation origin = request.origin();
@@ -244,10 +244,10 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Decides a request and applies its changes.
+     * Evaluates a request and applies its changes.
      *
-     * @param index the applied index to store with it
-     * @return false if the disk had no space for it
+     * @param index the applied index to store with the changes
+     * @return false if the disk had no space for them
      */
     private boolean apply(Request request, long index) throws IOException {
         Decision decision = NOTHING;
@@ -259,7 +259,7 @@ final class CatalogReplica implements StateMachine {
             outcome = tooLarge == null ? new Outcome.Committed(decision.changes()) : tooLarge;
         } catch (RefusedCommandException e) {
             outcome = new Outcome.Refused(e.index(), e.reason());
-        } catch (RuntimeException e) { // The decision failed before anything changed, and it fails alike on every node.
+        } catch (RuntimeException e) { // The evaluation failed before anything changed, and it fails in the same way on every node.
             LOG.error(
                     "Internal error while evaluating catalog commands {}",
                     request.batch().commands(),
@@ -316,9 +316,9 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Records that this node is no longer a member, which others know from an entry that may never arrive here. This
-     * happens outside the log's order, so later entries would be decided differently than on other nodes. The replica
-     * therefore stops following the log.
+     * Records that this node is no longer a member, and stops following the log. The entry that removed it may never
+     * arrive here, so the removal is recorded outside the log's order, and later entries could have other results here
+     * than on other nodes.
      */
     void remove(NodeId self) {
         try {
@@ -349,7 +349,7 @@ final class CatalogReplica implements StateMachine {
         try {
             record(List.of(new Change.LogApplied(index)));
             appliedIndex = index;
-            recorder.flush(); // The engine is about to discard its entries, so their changes must be on disk.
+            recorder.flush(); // MicroRaft is about to discard its entries, so their changes must be on disk.
         } catch (IOException e) {
             stop("store failure: " + e.getMessage());
             throw new IllegalStateException(e);

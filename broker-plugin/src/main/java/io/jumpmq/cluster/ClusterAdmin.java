@@ -14,12 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** The operators' calls: list and remove members, transfer leadership, query other nodes. Any thread. */
+/** The operators' calls: list and remove members, transfer leadership, query other nodes. Any thread may call them. */
 final class ClusterAdmin implements Cluster {
     /** How long a leaving node waits to hear that its vote is removed; the other nodes may be down by then. */
     private static final long LEAVE_MILLIS = 10_000;
 
-    /** How long a removal waits for the election that it has unblocked. */
+    /** How long {@code forget} waits for a leader after it has told restored nodes to stop waiting for the member. */
     private static final long ELECTION_MILLIS = 8_000;
 
     private static final long POLL_MILLIS = 100;
@@ -94,7 +94,7 @@ final class ClusterAdmin implements Cluster {
         });
     }
 
-    /** Completed when there is a leader, or the time is over. */
+    /** Completes when the catalog has a leader, or at the timeout. */
     private CompletableFuture<Void> awaitLeader(long millis) {
         if (millis <= 0 || log.leader() != null) {
             return CompletableFuture.completedFuture(null);
@@ -104,7 +104,10 @@ final class ClusterAdmin implements Cluster {
         return later.thenCompose(unused -> awaitLeader(millis - POLL_MILLIS));
     }
 
-    /** A leader cannot remove its own vote, so it transfers leadership first. */
+    /**
+     * Removes this node from the cluster. If it is the leader, it first transfers leadership, because a leader cannot
+     * remove its own vote.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The result completes `left`.
     private void leave(CompletableFuture<Void> left) {
         voting.successor()

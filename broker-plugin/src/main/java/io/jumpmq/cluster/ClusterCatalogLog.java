@@ -27,9 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog log of a cluster. It sends each proposal to the leader, and again if the leader may have lost it. Every
- * node decides the proposal at its place in the log, and this node answers once it has done so itself. If there is no
- * leader for longer than an election takes, all proposals are refused at once. It runs on the catalog's loop.
+ * The catalog log of a cluster. It sends each proposal to the Raft leader, and resends it if the leader may have lost
+ * it. Every node evaluates the proposal when it applies its log entry, and this node then answers the proposer. If
+ * there is no leader for longer than an election takes, all proposals are refused at once. It runs on the catalog's
+ * loop.
  */
 public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Listener {
     /** The size limit of one request, and so of a log entry. */
@@ -38,18 +39,18 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** The requests of one turn share an entry up to this size. */
     private static final long ENTRY_BYTES = 256 << 10;
 
-    /** A lost leader has a successor within this time, unless there is no majority. */
+    /** A new leader is elected within this time, unless there is no majority. */
     private static final long ELECTION_MILLIS = 3_000;
 
     /** The longest wait for the result of a proposal. */
     private static final long PATIENCE_MILLIS = 10_000;
 
-    /** How long to wait for nodes that have not applied what this one has. */
+    /** How long {@link #awaitOthers} waits for the other nodes to reach this node's applied index. */
     private static final long OTHERS_MILLIS = 3_000;
 
     private static final long TICK_MILLIS = 500;
 
-    /** How often rings are compared while they change. */
+    /** How often the nodes compare ring digests while rings are changing. */
     private static final long DIGEST_MILLIS = 500;
 
     private static final String NO_MAJORITY = "this node cannot reach a majority of the cluster's nodes";
@@ -135,7 +136,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Stores that the cluster has removed this node, because its next start must know that too. */
+    /** Stores that the cluster has removed this node, so that the node still knows it after a restart. */
     void endMembership() {
         Objects.requireNonNull(replica, "started").remove(self.node());
     }
@@ -154,7 +155,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return engine;
     }
 
-    /** The engine, if this node is the leader. */
+    /** The Raft engine if this node is the leader; otherwise null. */
     @Nullable Engine leading() {
         return engine != null && engine.isLeader() ? engine : null;
     }
@@ -183,7 +184,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Proposes a command of the node itself. {@code awaited} is that of {@link Batch}. */
+    /** Proposes a command on behalf of the node, without a user. See {@link Batch} for {@code awaited}. */
     void propose(Command command, boolean awaited, Consumer<Outcome> answer) {
         propose(new Batch(List.of(command), "", awaited, loop.wallMillis()), answer);
     }
@@ -195,7 +196,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return done;
     }
 
-    /** Starts an asynchronous task on the catalog's loop. Any thread. */
+    /** Starts an asynchronous task on the catalog's loop. Any thread may call it. */
     @SuppressWarnings("FutureReturnValueIgnored") // The caller receives the result.
     <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -229,7 +230,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // It is always completed.
+    @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
     public void awaitOthers(Consumer<List<String>> behind) {
         long index = appliedIndex();
         onLoop(() -> Objects.requireNonNull(waits, "started").all(index, OTHERS_MILLIS))
@@ -237,7 +238,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // It is always completed.
+    @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
     public void awaitPropagation(Runnable then) {
         if (waits == null) {
             then.run();
@@ -249,7 +250,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** The outcome of a batch that need not or cannot enter the log; null if it may be proposed. */
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
         for (int i = 0; i < batch.commands().size(); i++) {
-            try { // An older node that cannot read an entry stops following the log.
+            try { // Refuse what older nodes cannot read, because they would stop following the log.
                 catalog().cluster().requireProposable(batch.commands().get(i));
                 ElasticUpgrade.requireProposable(batch.commands().get(i), catalog());
                 OrderingRules.requireProposable(batch.commands().get(i), catalog());
@@ -320,7 +321,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return isFull;
     }
 
-    /** Whether a batch only removes things. For a sequence, the steps up to a refusal count. */
+    /**
+     * Whether a batch only removes objects. A batch that will be refused changes nothing and so qualifies, unless it is
+     * a sequence, whose earlier steps would still be applied.
+     */
     private boolean takesAway(Batch batch, boolean isSequence) {
         try {
             return Objects.requireNonNull(machine, "attached").decide(batch).isShrinking();
@@ -329,7 +333,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Why nothing can be committed now; null if it can, or may be soon. */
+    /** Why no proposal can be committed now; null if proposals can be committed now or soon. */
     @Nullable String whyNot() {
         if (!alarm().isEmpty()) {
             return "catalog replication has stopped on this node: " + alarm();
@@ -351,7 +355,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return leader() == null && loop.nowMillis() - leaderSeenMillis > ELECTION_MILLIS;
     }
 
-    /** The others may have a leader that only this node cannot reach. */
+    /** Describes why this node knows no leader. The other nodes may have one that only this node cannot reach. */
     private String whyWithoutLeader() {
         if (engine == null) {
             return "this node is still starting";
@@ -367,7 +371,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         return leader;
     }
 
-    /** The leader may have changed, so the waiting requests are sent to it. */
+    /** Sends the waiting requests to the leader, which may have changed. */
     void leaderChanged() {
         if (!requests.isEmpty()) {
             handSoon();
@@ -386,7 +390,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Sends all requests of a turn together. */
+    /** Sends this turn's requests to the leader together, or appends them if this node leads. */
     private void hand() {
         handing = false;
         Consumer<List<byte[]>> way = wayToLeader();
@@ -399,7 +403,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Returns the way to send requests to the leader; null if there is none now. */
+    /** Returns a function that sends requests to the leader; null if no leader is reachable now. */
     private @Nullable Consumer<List<byte[]>> wayToLeader() {
         NodeId leader = leader();
         if (leader == null) {
@@ -428,9 +432,9 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     // The leader's part.
 
     /**
-     * Accepts another node's requests. A node that does not lead drops them, and their origin sends them again.
+     * Accepts another node's requests. A node that does not lead drops them, and the sender repeats them.
      *
-     * @throws IllegalArgumentException if a request is not from that node, or this version could not decide it
+     * @throws IllegalArgumentException if a request is not from that node, or this version cannot decode it
      */
     void accept(Incarnation origin, List<byte[]> wanted) {
         for (byte[] request : wanted) {
@@ -443,7 +447,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** The requests for which the disk has space. The origins of the others send them again. */
+    /**
+     * Returns the requests to append: all of them, or only the removals if the disk is full. The senders repeat the
+     * others.
+     */
     private List<byte[]> fitting(List<byte[]> group) {
         long size = group.stream().mapToLong(request -> request.length).sum();
         if (recorder.hasRoom(size)) {
@@ -473,7 +480,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** If rings have changed and no further entry follows, appends an entry just to compare them. */
+    /**
+     * If rings have changed and no further entry follows, appends an empty entry so that the nodes compare their ring
+     * digests.
+     */
     private void compareRings() {
         Engine leading = leading();
         CatalogReplica following = replica;
@@ -532,7 +542,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         });
     }
 
-    /** The outcome of a request that a snapshot has covered, whose changes are no longer known. */
+    /** The outcome of a request that was applied as part of a snapshot. Its changes are no longer known. */
     private static Outcome outcome(Change.@Nullable Refusal refusal) {
         return refusal == null
                 ? new Outcome.Committed(List.of())

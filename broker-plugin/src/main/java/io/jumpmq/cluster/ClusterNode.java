@@ -41,9 +41,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's life as a cluster member, from its start to its stop or removal. The broker takes {@link #log} as its
+ * This node's membership in a cluster, from its start to its stop or removal. The broker uses {@link #log} as its
  * catalog log. Once the catalog is recovered, the node {@linkplain #goOn resumes} its membership, {@linkplain #found
- * founds} a cluster or {@linkplain #join joins} one. It then drives its parts with ticks and messages from its peers.
+ * founds} a cluster or {@linkplain #join joins} one. It then drives its components with timer ticks and messages from
+ * its peers.
  */
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -84,7 +85,7 @@ public final class ClusterNode {
     private @Nullable LocalOwners owners;
     private boolean wasMember;
 
-    /** A node that has not started yet. */
+    /** Creates a node that has not started yet. */
     public ClusterNode(Wiring wiring, ClusterTimeouts timeouts) {
         this(wiring, timeouts, COMMITS_PER_SNAPSHOT);
     }
@@ -112,7 +113,10 @@ public final class ClusterNode {
         loop.duringLongTurns(this::keepAlive);
     }
 
-    /** A large import takes one turn of many seconds. The other nodes must hear that this one is busy, and not stalled. */
+    /**
+     * Sends heartbeats during a long turn, such as a large import, so that the other nodes do not declare this one
+     * down.
+     */
     private void keepAlive() {
         controller.sendHeartbeats();
         wiring.links.keepAlive(loop);
@@ -128,24 +132,27 @@ public final class ClusterNode {
         return admin;
     }
 
-    /** Requests between nodes, for parts that serve a subject of their own. */
+    /** The request-response channel between nodes, on which other components register their own request types. */
     public Rpc rpc() {
         return rpc;
     }
 
-    /** Calls a follower on the catalog's loop after each applied entry or snapshot, with its index. Before the node starts. */
+    /**
+     * Adds a listener that receives the index of each applied entry or snapshot, on the catalog's loop. Call it before
+     * the node starts.
+     */
     public void follow(Consumer<Long> follower) {
         log.follow(follower);
     }
 
-    /** The controller of replicated queues. On the catalog's loop. */
+    /** The controller of replicated queues. Use it only on the catalog's loop. */
     public Controller controller() {
         return controller;
     }
 
     // Startup. These run on the catalog's loop, after the broker has recovered its catalog.
 
-    /** Makes this broker's limits and alarms count over all nodes. */
+    /** Makes this broker's connection limits and alarms apply cluster-wide. */
     public void share(Broker sharing) {
         status.share(sharing);
         introductions.recovered();
@@ -157,12 +164,15 @@ public final class ClusterNode {
         liveness.attach(queues);
     }
 
-    /** Keeps these connections and the owners of exclusive queues in step from now on: see {@link LocalOwners}. */
+    /** Starts to reconcile these connections with the catalog's owners of exclusive queues: see {@link LocalOwners}. */
     public void watch(ClientConnections connections) {
         owners = new LocalOwners(loop, log, wiring.incarnation, connections);
     }
 
-    /** Declares the Raft log a copy, before {@link #goOn}: see {@link RestoreGuard}. The action runs when the node has caught up. */
+    /**
+     * Declares that the Raft log was restored from a backup: see {@link RestoreGuard}. Call it before {@link #goOn}.
+     * The action runs when the node has caught up.
+     */
     public void guardRestore(Runnable clearMark) {
         LOG.info("This node was restored from a backup. It needs a leader or all voters before it votes");
         restore.begin(clearMark);
@@ -249,9 +259,10 @@ public final class ClusterNode {
     }
 
     /**
-     * Records this node's start, which ends what its earlier incarnations left. A {@link RestartReport} precedes it. Any thread.
+     * Records this node's start in the catalog, after a {@link RestartReport}. That releases what its earlier
+     * incarnations owned, such as exclusive queues. Any thread may call it.
      *
-     * @return completed when the node has caught up with the log; exceptionally if it has to be tried again
+     * @return completes when the node has caught up with the log; fails if the call must be retried
      */
     public CompletableFuture<?> recordStart(Broker broker, MessageStore store) {
         CompletableFuture<?> reported =
@@ -262,7 +273,7 @@ public final class ClusterNode {
         });
     }
 
-    /** See {@link Controller#awaitHandOver}. Any thread. */
+    /** See {@link Controller#awaitHandOver}. Any thread may call it. */
     public CompletableFuture<Boolean> awaitHandOver(long timeoutMillis) {
         return log.onLoop(() -> controller.awaitHandOver(timeoutMillis));
     }
@@ -308,17 +319,20 @@ public final class ClusterNode {
         return forgotten.copy();
     }
 
-    /** Whether this node has had no leader for longer than an election takes. Any thread. */
+    /** Whether this node has had no leader for longer than an election takes. Any thread may call it. */
     public boolean isInMinority() {
         return status.view().isInMinority();
     }
 
-    /** Any thread may call it. */
+    /** Whether this node is fit to serve clients. Any thread may call it. */
     public Fitness fitness() {
         return status.view().fitness();
     }
 
-    /** While its disk is stalled, this node has the cluster declare it down. Any thread. */
+    /**
+     * Sets whether this node's disk is stalled. While it is, the node's heartbeats make the cluster declare it down.
+     * Any thread may call it.
+     */
     public void setDiskStalled(boolean isStalled) {
         liveness.setDiskStalled(isStalled);
     }
@@ -390,7 +404,10 @@ public final class ClusterNode {
             applied(log.appliedIndex());
         }
 
-        /** A sender that is behind this node may not have applied its admission yet. */
+        /**
+         * Ends the membership when a peer reports that this node is not a member. A peer that is behind in the log is
+         * ignored, because it may not have applied this node's admission yet.
+         */
         @Override
         public void forgotten(long index) {
             boolean isMember = log.catalog().cluster().member(self) != null;
@@ -403,7 +420,10 @@ public final class ClusterNode {
         }
     }
 
-    /** A leaving node stays until a peer reports that its vote is removed too, which may need its own vote. */
+    /**
+     * Ends the membership if the catalog no longer lists this node. A node that leaves on request stays until a peer
+     * reports that Raft has removed it too, because that step may need its vote.
+     */
     private void endIfForgotten(ClusterRecord cluster) {
         boolean isMember = cluster.member(self) != null;
         wasMember |= isMember;
@@ -453,7 +473,9 @@ public final class ClusterNode {
         }
     }
 
-    /** The members named at admission count only until the catalog lists this node: they may have left since. */
+    /**
+     * The other members. Until the catalog lists this node, this includes those named in the response to its admission.
+     */
     private Set<NodeId> others(ClusterRecord cluster) {
         Set<NodeId> others = new LinkedHashSet<>();
         if (cluster.member(self) == null) {
@@ -464,7 +486,10 @@ public final class ClusterNode {
         return others;
     }
 
-    /** Records a new address, name, release or catalog version of this node; or raises a version that had to wait for a move. */
+    /**
+     * Records a new address, name, release or catalog version of this node. The same command starts queue replication
+     * if that had to wait for a queue move.
+     */
     private void updateOwnRecord(ClusterRecord cluster) {
         Member recorded = cluster.member(self);
         boolean isOutdated = !wiring.self.equals(recorded)

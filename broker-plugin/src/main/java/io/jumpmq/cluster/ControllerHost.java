@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects the {@link Controller} to this node's log and peers, and logs what it reports. On the catalog's loop. */
+/**
+ * Connects the {@link Controller} to this node's log and peers, and logs what it reports. It runs on the catalog's
+ * loop.
+ */
 record ControllerHost(ClusterCatalogLog log, Peers peers, Liveness liveness, PeerStatus status)
         implements Controller.Host {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");

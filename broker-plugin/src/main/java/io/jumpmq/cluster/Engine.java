@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs MicroRaft behind its {@linkplain EngineGuard guard} on the catalog's loop, which is its executor, its timer and
- * its clock. MicroRaft counts in whole seconds, so its clock runs four times as fast as real time.
+ * Runs MicroRaft, the Raft engine, behind an {@link EngineGuard}. The catalog's loop is its executor, its timer and its
+ * clock. MicroRaft's timeouts are whole seconds, so its clock runs four times as fast as real time to shorten them.
  */
 final class Engine implements RaftNodeExecutor, Transport {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -62,16 +62,19 @@ final class Engine implements RaftNodeExecutor, Transport {
      */
     private static final long ENTRY_BYTES = 6 << 10;
 
-    /** The most that is sent to a follower at once, unless a single entry is larger. */
+    /** The most bytes sent to a follower in one request, unless a single entry is larger. */
     private static final long MAX_APPEND_BYTES = 1 << 20;
 
-    /** After a lost connection to the leader: the time for the others to notice it too, and for one election. */
+    /**
+     * After the connection to the leader is lost, the first voter waits this long before it becomes a candidate, so
+     * that the others notice the loss too. Each further voter also waits for the length of one election.
+     */
     private static final long FIRST_STAND_MILLIS = 25;
 
     private static final long NEXT_STAND_MILLIS = 250;
 
     static {
-        // MicroRaft has assertions that do not always hold, and a node on which one fails stops catching up.
+        // Disable MicroRaft's assertions. Some do not always hold, and a node on which one fails stops catching up.
         Engine.class.getClassLoader().setPackageAssertionStatus("io.microraft", false);
     }
 
@@ -93,7 +96,9 @@ final class Engine implements RaftNodeExecutor, Transport {
     private CompletableFuture<?> transfer = CompletableFuture.completedFuture(null);
     private long skippedMillis;
 
-    /** The engine's periodic check of the leader. Only the run that was scheduled last takes place. */
+    /**
+     * The engine's periodic check of the leader. If it is scheduled several times, only the last schedule takes effect.
+     */
     private @Nullable Runnable heartbeatTask;
 
     private long heartbeatRuns;
@@ -138,7 +143,8 @@ final class Engine implements RaftNodeExecutor, Transport {
                 .setLeaderHeartbeatPeriodSecs(1)
                 .setLeaderHeartbeatTimeoutSecs(5)
                 .setAppendEntriesRequestBatchSize(200)
-                // A chunk request that is lost in a change of terms would never be repeated.
+                // A request to a follower for a snapshot chunk would never be repeated if it were lost when the term
+                // changes.
                 .setTransferSnapshotsFromFollowersEnabled(false)
                 .setMaxPendingLogEntryCount(MAX_PENDING + 100)
                 .setCommitCountToTakeSnapshot(parts.commitsPerSnapshot)
@@ -215,9 +221,10 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     /**
-     * The connection to the leader is lost, so waiting for its heartbeats is of no use: the engine's clock skips that timeout. An election
-     * follows only if a majority has lost the leader, since the others refuse the pre-vote. The voters notice the loss at the same
-     * moment, so they stand in the order of their ids, which avoids a split vote.
+     * Starts an election early, because the connection to the leader is lost: the engine's clock skips the heartbeat
+     * timeout. The election takes place only if a majority has lost the leader, since the others refuse the pre-vote.
+     * The voters notice the loss at the same moment, so they become candidates in the order of their ids, which avoids
+     * a split vote.
      */
     void leaderDisconnected() {
         Runnable check = heartbeatTask;
@@ -233,7 +240,10 @@ final class Engine implements RaftNodeExecutor, Transport {
         schedule(check, (FIRST_STAND_MILLIS + before * NEXT_STAND_MILLIS) * SPEED, TimeUnit.MILLISECONDS);
     }
 
-    /** A follower whose disk is full still gets the leader's heartbeat, and gets the entries once it has space. */
+    /**
+     * Removes the entries from a request if the disk has no space for them. The request still serves as a heartbeat,
+     * and the leader resends the entries.
+     */
     private AppendEntriesRequest withoutWhatHasNoRoom(AppendEntriesRequest request) {
         long bytes = request.getLogEntries().stream().mapToLong(Engine::size).sum();
         if (bytes == 0) {
@@ -243,7 +253,10 @@ final class Engine implements RaftNodeExecutor, Transport {
         return lacksEntries ? with(request, List.of()) : request;
     }
 
-    /** Whether the disk had no space for the leader's entries. Until it has, no later entry is applied. */
+    /**
+     * Whether this follower has dropped the leader's entries for lack of disk space. It applies no later entry until
+     * space is freed.
+     */
     boolean lacksEntries() {
         return lacksEntries && !isLeader();
     }
@@ -276,7 +289,7 @@ final class Engine implements RaftNodeExecutor, Transport {
                 new Voter(member), mode, node.getCommittedMembers().getLogIndex());
     }
 
-    /** Transfers leadership to another voter, and completes when that leads. */
+    /** Transfers leadership to another voter, and completes when that voter leads. */
     CompletableFuture<?> transferTo(NodeId member) {
         if (transfer.isDone()) {
             transfer = node.transferLeadership(new Voter(member));
@@ -364,7 +377,7 @@ final class Engine implements RaftNodeExecutor, Transport {
         }
     }
 
-    /** Some of the engine's tasks do not catch their exceptions. */
+    /** Runs a task of the engine and handles its exceptions, which some tasks do not catch themselves. */
     private void run(Runnable task) {
         try {
             task.run();
@@ -391,7 +404,8 @@ final class Engine implements RaftNodeExecutor, Transport {
                 execute(task);
             }
         };
-        // Followers that check at the same moment would all become candidates at once.
+        // Only the leader uses the shared tick. Followers that check at the same moment would all become candidates at
+        // once.
         if (isHeartbeat && isLeader()) {
             loop.scheduleTick(unlessStopped, millis);
         } else {
@@ -400,8 +414,8 @@ final class Engine implements RaftNodeExecutor, Transport {
     }
 
     /**
-     * Adds jitter. Two candidates split the vote for as long as they stand at the same time, and the engine hardly
-     * randomizes that.
+     * Adds jitter to election timeouts. Two candidates keep splitting the vote while they time out together, and
+     * MicroRaft's own jitter is too small.
      */
     private long spread(Runnable task, long millis) {
         return task instanceof LeaderElectionTimeoutTask || task instanceof PreVoteTimeoutTask

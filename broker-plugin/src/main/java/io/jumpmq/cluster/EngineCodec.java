@@ -37,7 +37,7 @@ public final class EngineCodec implements RaftStoreSerializer {
     private static final int CHANGE_OF_MEMBERS = 1;
     private static final int ENTRY_OF_CATALOG = 2;
 
-    /** In the order of their codes. */
+    /** The kinds of membership change; the index is the code on the wire. */
     private static final List<MembershipChangeMode> MODES = List.of(
             MembershipChangeMode.ADD_LEARNER,
             MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER,
@@ -49,7 +49,10 @@ public final class EngineCodec implements RaftStoreSerializer {
     private static final Codec<RaftEndpoint> ENDPOINT =
             WireCodecs.record(NodeId.class).map(Voter::new, Voter::node);
 
-    /** By the type of a property. Filled in order: a model's codec is derived from the entries before it. */
+    /**
+     * The codec for each property type. It is filled in order, because a model's codec is derived from the earlier
+     * entries.
+     */
     private static final Map<Class<?>, Codec<?>> FORMATS = new HashMap<>();
 
     private static final Codec<RaftGroupMembersView> VIEW;

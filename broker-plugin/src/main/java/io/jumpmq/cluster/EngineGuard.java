@@ -107,7 +107,7 @@ class EngineGuard {
         return message;
     }
 
-    /** To be called with each report of the engine. */
+    /** Restores the start of the log after a snapshot. Call it with each report of the engine. */
     void reported(RaftNodeReport report) {
         if (report.getReason() == RaftNodeReportReason.TAKE_SNAPSHOT
                 || report.getReason() == RaftNodeReportReason.INSTALL_SNAPSHOT) {
@@ -123,7 +123,7 @@ class EngineGuard {
         return engine.getClock().millis();
     }
 
-    /** This is also true if the clock was set back, in which case the node must vote again before it counts. */
+    /** Whether this node has granted a vote within the last election timeout. */
     boolean hasJustVoted() {
         long passed = nowMillis() - votedMillis;
         return passed >= 0 && passed < engine.getConfig().getLeaderElectionTimeoutMillis();
@@ -137,7 +137,10 @@ class EngineGuard {
         return chunkRequest.getTerm() < term();
     }
 
-    /** A refusal for any other reason carries the requested term, which is one more than this node's. */
+    /**
+     * Adopts the higher term of a node that has refused a pre-vote. A refusal for another reason than the term carries
+     * the requested term, which is one more than this node's.
+     */
     void learnTerm(PreVoteResponse response) {
         if (response.getTerm() > term() + 1
                 && !response.isGranted()
@@ -178,7 +181,10 @@ class EngineGuard {
         return index > 0 && index <= applied && log().containsLogEntry(index) ? log().getLogEntry(index) : null;
     }
 
-    /** A majority that has forgotten a term uses its number again, so equal terms prove nothing. */
+    /**
+     * Whether two entries differ in term or content. Equal terms prove nothing, because a majority that has forgotten a
+     * term uses its number again.
+     */
     private static boolean differ(@Nullable LogEntry own, LogEntry other) {
         return own != null
                 && (own.getTerm() != other.getTerm()
@@ -210,7 +216,10 @@ class EngineGuard {
         return voters > 2 && voters % 2 == 0;
     }
 
-    /** Lowers a response to the index that a majority has. The follower reports the rest again later. */
+    /**
+     * Lowers the index in a follower's response to the one that a majority has stored. The follower acknowledges the
+     * rest again later.
+     */
     private AppendEntriesSuccessResponse withMajorityIndex(AppendEntriesSuccessResponse response) {
         if (response.getTerm() > ackedTerm) {
             ackedTerm = response.getTerm();

@@ -27,7 +27,7 @@ final class EngineLogHead {
         this.head = entries.headSequence();
     }
 
-    /** To be called after each snapshot that the engine takes or installs. */
+    /** Undoes any backward move of the log's start. Call it after each snapshot that the engine takes or installs. */
     void keep() {
         head = Math.max(head, entries.headSequence());
         entries.setHeadSequence(head);

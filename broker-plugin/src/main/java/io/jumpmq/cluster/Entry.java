@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the cluster's log: requests, which are decided in order, and the digests by which nodes compare their
- * rings.
+ * An entry of the cluster's Raft log: requests, which are evaluated in order, and the digests by which nodes compare
+ * their rings.
  *
  * @param known the digest of the leader's rings at an earlier entry; null if there is no new one
  * @param takesDigest whether every node takes a digest of its rings after it has applied this entry
@@ -31,7 +31,10 @@ record Entry(
 
     private static final int FORMAT = 1;
 
-    /** This format is used only once the cluster replicates queues, because older nodes cannot read it. */
+    /**
+     * The format of a leader's first entry. It is used only once the cluster replicates queues, because older nodes
+     * cannot read it.
+     */
     private static final int ELECTION = 2;
 
     Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> requests) {

@@ -48,7 +48,10 @@ final class Evictions {
         this.timeoutMillis = timeoutMillis;
     }
 
-    /** To be called with each tick, and when a member's reachability changes. */
+    /**
+     * Updates how long each member has been unreachable and, on the leader, evicts those that have timed out. Call it
+     * with each tick, and when a member's reachability changes.
+     */
     void update() {
         Engine engine = log.engine();
         if (timeoutMillis == 0 || engine == null || !engine.isRunning()) {
@@ -75,7 +78,10 @@ final class Evictions {
         absent.forEach(node -> unreachableMillis.compute(node, (unused, millis) -> millis == null ? 0 : millis + step));
     }
 
-    /** Each command names a connection or a queue, so one that commits late spares those that were created since. */
+    /**
+     * Proposes to delete a member's exclusive and temporary queues. Each command names one connection or queue, so a
+     * command that commits late does not delete newer ones.
+     */
     private void evict(Member member) {
         Catalog catalog = log.catalog();
         propose(

@@ -60,7 +60,9 @@ final class Introductions {
         return introduced.get(node);
     }
 
-    /** The catalog has been recovered. Until now, a member would have looked like a new node. */
+    /**
+     * Notes that the catalog has been recovered. Before that, this node cannot tell others whether it has a cluster.
+     */
     void recovered() {
         recovered = true;
     }
@@ -70,7 +72,7 @@ final class Introductions {
                 .thenApply(response -> requireOk(response).readBoolean());
     }
 
-    /** Completes with the founder of the cluster. */
+    /** Asks the node at an address to admit this one, and completes with the id of the cluster's founder. */
     CompletableFuture<NodeId> requestAdmission(String host, int port, Member self) {
         return rpc.call(host, port, Rpc.Subject.MEMBERSHIP, message(ADMIT, MemberCodec.encode(self)))
                 .thenApply(response -> admitted(requireOk(response)));
@@ -80,7 +82,7 @@ final class Introductions {
         UUID id = new UUID(in.readLong(), in.readLong());
         NodeId founder = NodeId.of(in.readLong(), in.readLong());
         MemberCodec.read(in).forEach(member -> introduced.put(member.id(), member));
-        cluster = id; // Last: other threads look up the members once this is set.
+        cluster = id; // Set this last: other threads look up the members once it is set.
         return founder;
     }
 

@@ -14,8 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link FailureDetector}: sends heartbeats, and passes the verdicts on to replication, the member list and
- * readiness. On the catalog's loop.
+ * Runs the {@link FailureDetector}: sends heartbeats, and reports failed nodes to replication, the member list and the
+ * readiness check. It runs on the catalog's loop.
  */
 final class Liveness {
     private final NodeId self;
@@ -27,7 +27,7 @@ final class Liveness {
     private boolean hasDiskAlarm;
     private Set<NodeId> unresponsive = Set.of();
 
-    /** The other end of the cut link for which the cluster has declared this node down. */
+    /** If the cluster has declared this node down because of a broken link: the node at the link's other end. */
     private @Nullable NodeId cutOffFrom;
 
     Liveness(NodeId self, ClusterCatalogLog log, Peers peers, FailureDetector detector) {
@@ -41,7 +41,7 @@ final class Liveness {
         queues = attached;
     }
 
-    /** Any thread may call it. */
+    /** Sets whether this node's disk is stalled. Any thread may call it. */
     void setDiskStalled(boolean isStalled) {
         isDiskStalled = isStalled;
     }
@@ -50,14 +50,15 @@ final class Liveness {
         return isDiskStalled;
     }
 
-    /** Whether a node is this one, or responds and has its queues within reach of this one's clients. */
+    /** Whether a node is this one, or sends heartbeats and has open lanes for this node's clients to use its queues. */
     boolean isReachable(NodeId node) {
         return peers.isConnected(node) && !unresponsive.contains(node) && (queues == null || queues.reaches(node));
     }
 
     /**
-     * Whether another node should lead the catalog instead of this one. The leader excludes the other end of its own
-     * cut link, and queues need that end's replicas while this node has a disk alarm.
+     * Whether another node should lead the catalog instead of this one. If the leader's link to a node is broken, it
+     * declares that node down. That is the wrong choice while the leader has a disk alarm, because queues then need the
+     * other node's replicas.
      */
     boolean shouldYieldTo(NodeId other) {
         return hasDiskAlarm && detector.hasLastingCut() && !detector.hasDiskAlarm(other);
@@ -116,7 +117,10 @@ final class Liveness {
         cutOffFrom = detector.cutOffFrom(agreed).orElse(hasRejoined(agreed) ? null : cutOffFrom);
     }
 
-    /** The evidence of a cut may end before the cut does: a node that cannot send soon loses all its lanes. */
+    /**
+     * Whether this node reaches the leader and is listed as up again. It is not enough that heartbeats no longer show a
+     * broken link, because a node that cannot send soon receives none.
+     */
     private boolean hasRejoined(NodeAvailability agreed) {
         NodeId leader = log.leader();
         return leader != null && isReachable(leader) && agreed.isUp(self);

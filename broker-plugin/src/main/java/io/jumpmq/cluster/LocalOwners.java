@@ -12,9 +12,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Keeps this node's connections and the catalog's owners of exclusive queues in step, which a partition breaks in both directions. It
- * compares states instead of following events, so the result is the same whether the node catches up by entries or by a snapshot. On the
- * catalog's loop.
+ * Reconciles this node's connections with the catalog's owners of exclusive queues after a partition: it closes
+ * connections that the cluster has evicted, and releases those that closed in the meantime. It compares states instead
+ * of following events, so the result is the same whether the node catches up by entries or by a snapshot. It runs on
+ * the catalog's loop.
  */
 final class LocalOwners {
     private static final long SWEEP_MILLIS = 2_000;
@@ -55,7 +56,9 @@ final class LocalOwners {
         }
     }
 
-    /** Releases the connections that have closed while this node had no quorum to do so. To be called with each tick. */
+    /**
+     * Releases the exclusive queues of connections that closed while this node had no quorum. Call it with each tick.
+     */
     void releaseClosed() {
         if (inFlight > 0 || loop.nowMillis() - sweptMillis < SWEEP_MILLIS || log.whyNot() != null) {
             return;

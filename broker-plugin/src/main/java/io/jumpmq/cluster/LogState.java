@@ -10,15 +10,19 @@ import java.util.List;
 /**
  * What a node reports of its Raft log, so that a node restored from a backup can learn what it may have forgotten.
  *
- * @param voters as of the log's end
- * @param elections the latest of those that the node has applied
- * @param hasEarlierElections whether the node has left out earlier ones, which it reports once it knows that the receiver needs them
+ * @param voters the voters as of the last entry
+ * @param elections the latest leader elections that the node has applied
+ * @param hasEarlierElections whether the node has left out earlier elections, which it reports once it knows that the
+ *     receiver needs them
  * @param isRestored whether the node was restored from a backup and has not caught up yet
  */
 record LogState(
         int term, End end, List<NodeId> voters, Elections elections, boolean hasEarlierElections, boolean isRestored) {
 
-    /** The last entry of a log. Raft elects no leader whose end is below that of a node that votes for it. */
+    /**
+     * The term and index of a log's last entry. In Raft, a node does not vote for a candidate whose log ends before its
+     * own.
+     */
     record End(int term, long index) implements Comparable<End> {
         private static final Comparator<End> ORDER =
                 Comparator.comparingInt(End::term).thenComparingLong(End::index);

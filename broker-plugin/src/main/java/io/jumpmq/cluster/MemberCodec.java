@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 
-/** Members in requests and responses. Each is encoded as the command that would admit it. */
+/** Encodes members in requests and responses. Each is encoded as the command that would admit it. */
 final class MemberCodec {
     private MemberCodec() {}
 

@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
  * lost.
  */
 final class OwnRequests {
-    /** The limit for all waiting requests. Further ones are refused. */
+    /** The size limit of all waiting requests together. Further requests are refused. */
     private static final long MAX_BYTES = 64 << 20;
 
     /** A request that was sent this long ago without a result may have been lost. */
     private static final long REPEAT_MILLIS = 2_000;
 
     /**
-     * A large request takes long to decide on each node. It gets one more second for this many bytes, which are about
-     * 500 queues of an import.
+     * A large request takes long to evaluate on each node, so its timeouts grow by one second for this many bytes,
+     * which are about 500 queues of an import.
      */
     private static final int BYTES_PER_SECOND = 50_000;
 
@@ -53,7 +53,7 @@ final class OwnRequests {
             this.askedMillis = askedMillis;
         }
 
-        /** The extra time that its size allows. */
+        /** The time that is added to this request's timeouts because of its size. */
         long extraMillis() {
             return bytes.length * 1_000L / BYTES_PER_SECOND;
         }
@@ -95,7 +95,7 @@ final class OwnRequests {
         try {
             encoded = new Request(self, number, floor, batch, isSequence).encode();
         } catch (AmqpException e) {
-            return new Outcome.Refused(0, e); // It contains text that is not valid Unicode.
+            return new Outcome.Refused(0, e); // The batch contains text that is not valid Unicode.
         }
         if (encoded.length > ClusterCatalogLog.MAX_REQUEST_BYTES) {
             return new Outcome.TooLarge(encoded.length, ClusterCatalogLog.MAX_REQUEST_BYTES);
@@ -145,7 +145,7 @@ final class OwnRequests {
         Long first = waiting.floorKey(number);
         Waiting one = first == null ? null : waiting.get(first);
         if (one == null || number != first + one.outcomes.size()) {
-            return; // The outcome is already recorded, and the step was decided a second time.
+            return; // The step was evaluated a second time, and its outcome is already recorded.
         }
         one.outcomes.add(outcome);
         if (one.outcomes.size() == one.steps || !(outcome instanceof Outcome.Committed)) {
@@ -155,7 +155,7 @@ final class OwnRequests {
         }
     }
 
-    /** Answers the requests whose outcomes the catalog has, as after a snapshot. */
+    /** Answers the requests whose outcomes are recorded in the catalog, as after a snapshot. */
     void answerKnown(LongFunction<@Nullable Outcome> outcomes) {
         for (long first : List.copyOf(waiting.keySet())) {
             answerKnown(first, outcomes);
@@ -175,8 +175,8 @@ final class OwnRequests {
     }
 
     /**
-     * Answers the unsent requests that would change nothing. A request that was sent may still be executed later, on a
-     * different state.
+     * Reports success for the unsent requests that would change nothing. Sent requests keep waiting, because they may
+     * still be executed later, on a different state.
      */
     void succeed(Predicate<CatalogLog.Batch> isDone) {
         for (long first : withNobody()) {
@@ -204,7 +204,10 @@ final class OwnRequests {
                 .toList();
     }
 
-    /** Answers all requests from before a time as unknown. A large request gets its extra time. */
+    /**
+     * Times out the requests that were made before the given time, with the given outcome. A large request has a longer
+     * timeout.
+     */
     void giveUp(long beforeMillis, Outcome outcome) {
         for (long first : List.copyOf(waiting.keySet())) {
             Waiting one = Objects.requireNonNull(waiting.get(first));

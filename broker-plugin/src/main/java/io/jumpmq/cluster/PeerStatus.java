@@ -17,7 +17,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Exchanges status reports with the other members, and publishes the list of members. On the catalog's loop. */
+/**
+ * Exchanges status reports with the other members, and publishes the list of members. It runs on the catalog's loop.
+ */
 final class PeerStatus implements AppliedWaits.Members {
     /** An unchanged status is repeated after this many ticks. */
     private static final int REPEAT_TICKS = 4;
@@ -56,7 +58,7 @@ final class PeerStatus implements AppliedWaits.Members {
         broker = local;
     }
 
-    /** Any thread may call it. */
+    /** The last published view. Any thread may call it. */
     View view() {
         return view;
     }
@@ -105,7 +107,7 @@ final class PeerStatus implements AppliedWaits.Members {
         return log.isDiskFull() ? "its disk is full: it refuses catalog additions until space is freed" : "";
     }
 
-    /** Null if this node does not take part in Raft. */
+    /** The state of this node's Raft log; null if the node does not take part in Raft. */
     @Nullable LogState ownLog() {
         return ownLog(Long.MAX_VALUE);
     }
@@ -126,7 +128,10 @@ final class PeerStatus implements AppliedWaits.Members {
                 restore.isActive());
     }
 
-    /** Whether this node may take Raft messages from another: not if their histories differ, or cannot be compared yet. */
+    /**
+     * Whether this node may accept Raft messages from another. It may not if their applied logs conflict, or cannot be
+     * compared yet.
+     */
     boolean mayFollow(NodeId node) {
         Report report = reports.get(node);
         LogState its = report == null ? null : report.status.log();
@@ -135,7 +140,10 @@ final class PeerStatus implements AppliedWaits.Members {
                         && !hasOtherHistory(node));
     }
 
-    /** Whether a node has applied other entries than this one. That takes a node that was restored without a mark. */
+    /**
+     * Whether a node has applied different entries than this one. That can happen only if a node was restored from a
+     * copy without being told so.
+     */
     boolean hasOtherHistory(NodeId node) {
         Report report = reports.get(node);
         LogState its = report == null ? null : report.status.log();
@@ -148,9 +156,9 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     /**
-     * Tells all restored nodes to stop waiting for a member.
+     * Tells all nodes that were restored from a backup to stop waiting for a member's report.
      *
-     * @return whether there is such a node
+     * @return whether any node is such a restored node
      */
     boolean abandon(NodeId member) {
         List<NodeId> restored = reports.values().stream()
@@ -165,7 +173,7 @@ final class PeerStatus implements AppliedWaits.Members {
         return restore.isActive() || !restored.isEmpty();
     }
 
-    /** The status for a node that has not reported yet. */
+    /** This node's status, as it is sent to a node that has not reported its own yet. */
     Peers.Status ownStatus() {
         return ownStatus(Long.MAX_VALUE);
     }
@@ -242,7 +250,10 @@ final class PeerStatus implements AppliedWaits.Members {
         }
     }
 
-    /** The engine restores the last membership change as uncommitted, so without a leader the effective voters count. */
+    /**
+     * A member's role in Raft. After a restart the engine treats the last membership change as uncommitted, so without
+     * a leader this includes uncommitted voters.
+     */
     private static MemberState.Role role(Engine engine, NodeId member) {
         NodeId leader = engine.leader();
         if (member.equals(leader)) {

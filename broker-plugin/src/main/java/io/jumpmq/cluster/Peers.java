@@ -49,7 +49,9 @@ final class Peers {
         /** A node asks for a report once this one has applied the log up to an index. */
         void awaits(NodeId node, long index);
 
-        /** As of this log index, this node is not a member of the cluster, either any longer or yet. */
+        /**
+         * A peer reports that, as of this log index, this node is not a member: it was removed, or not yet admitted.
+         */
         void forgotten(long index);
 
         void heartbeat(Incarnation node, Heartbeat heartbeat);
@@ -57,7 +59,7 @@ final class Peers {
         /** An operator is forgetting this member, so a restored node must not wait for it. */
         void abandon(NodeId member);
 
-        /** What to send first on a new lane; null while this node has not started. */
+        /** The status to send first on a new lane; null while this node has not started. */
         @Nullable Status greeting();
 
         /** A lane was opened or lost. */
@@ -142,7 +144,7 @@ final class Peers {
         return isClosed;
     }
 
-    /** Whether a node is this one or has a lane to it. */
+    /** Whether a node is this one, or this node has an open lane to it. */
     boolean isConnected(NodeId node) {
         return node.equals(self) || lane(node) != null;
     }
@@ -173,7 +175,10 @@ final class Peers {
         send(to, status.encode());
     }
 
-    /** Only to a node that has reported that it is restored. */
+    /**
+     * Tells a node to stop waiting for a member. Send this only to a node that has reported that it was restored from a
+     * backup.
+     */
     void tellAbandoned(NodeId node, NodeId member) {
         send(node, Wire.writeUuid(Fragments.newMessage().writeByte(ABANDON), member.value()));
     }
@@ -186,7 +191,7 @@ final class Peers {
         send(node, Fragments.newMessage().writeByte(FORGOTTEN).writeLong(index));
     }
 
-    /** A heartbeat is sent on a busy lane too. */
+    /** Sends a heartbeat, even if the lane is full. */
     void send(NodeId to, Heartbeat heartbeat) {
         Lane lane = lane(to);
         if (lane != null) {

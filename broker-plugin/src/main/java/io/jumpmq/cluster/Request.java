@@ -14,19 +14,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch that a node has proposed. It may enter the log several times, through several leaders, and its origin and
- * number identify the duplicates.
+ * A batch of commands that a node has proposed. It may enter the log several times, through several leaders, and its
+ * origin and number identify the duplicates.
  *
- * @param number its number among the origin's requests, from 1
- * @param floor all requests of the origin below it are answered, and are never repeated
- * @param isSequence whether its commands are decided separately and in order, up to the first that is refused. They
+ * @param origin the node that proposed it
+ * @param number its number among that node's requests, from 1
+ * @param floor all of that node's requests below this number are answered, and are never repeated
+ * @param isSequence whether its commands are evaluated separately and in order, up to the first that is refused. They
  *     then have consecutive numbers from {@code number}. This needs catalog version {@link #SEQUENCES}
  */
 record Request(Incarnation origin, long number, long floor, CatalogLog.Batch batch, boolean isSequence) {
     /** The first catalog version that has sequences. */
     static final int SEQUENCES = 2;
 
-    /** The parts that are decided separately, in order, each with its own number. */
+    /** Splits a sequence into one request per command, each with its own number. Any other request is a single step. */
     List<Request> steps() {
         if (!isSequence) {
             return List.of(this);

@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Tells the catalog what this node has found on its disk. That must precede the record of the node's start, which lets its replicas
- * lead and follow: the directory may have been repaired, or restored from an older copy.
+ * Reports to the catalog which replicas this node has found on its disk, since its directory may have been repaired or
+ * restored from an older copy. The report must be committed before the node's start is recorded, because its replicas
+ * may lead and follow from then on.
  */
 record RestartReport(Incarnation self, ClusterCatalogLog log, MessageStore store, boolean isRestored) {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    /** Fails if it has to be tried again. On the catalog's loop. */
+    /** Commits the report; the result fails if the call must be retried. Call it on the catalog's loop. */
     CompletableFuture<?> send() {
-        // A copy from before replication began learns of it by catching up, with a command that all releases know and
-        // that does nothing.
+        // A directory that was copied before the cluster began to replicate must catch up to learn that it does now. To
+        // catch up, commit a command that all releases know and that does nothing.
         CompletableFuture<Void> caughtUp =
                 replicates() ? DONE : log.commit(new Command.ReleaseConnection(self.operator()));
         return caughtUp.thenCompose(unused -> replicates() ? report() : DONE);

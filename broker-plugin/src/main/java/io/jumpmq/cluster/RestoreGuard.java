@@ -19,24 +19,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a node that was restored from a backup from counting towards a majority, because it has forgotten entries and votes. It only
- * drops messages, which Raft tolerates.
+ * Keeps a node that was restored from a backup from counting towards a majority, because it has forgotten entries and
+ * votes. It only drops messages, which Raft tolerates.
  *
  * <ul>
- *   <li>Until all voters have reported their logs, the node does not vote or stand, and acknowledges only committed entries.
- *   <li>All that it has forgotten is in those reports. From then on it acts as if it had the newest of the logs, and had voted in the
- *       highest of the terms.
+ * <li>Until all voters have reported their logs, the node neither votes nor becomes a candidate, and acknowledges only
+ *     committed entries.
+ * <li>Those reports cover everything that the node has forgotten. From then on it acts as if it had the newest of the
+ *     logs, and had voted in the highest of the terms.
  * </ul>
  *
- * <p>The guard ends when the node has applied the record of its own start, which follows all that was committed before. On the catalog's
- * loop.
+ * <p>The guard ends when the node has applied the record of its own start, which follows all entries that were
+ * committed before. It runs on the catalog's loop.
  */
 final class RestoreGuard {
     private record Report(Incarnation node, LogState log) {}
 
     /**
-     * The first report of each incarnation, including this node's. Later reports would follow the terms of new
-     * elections.
+     * The first report of each incarnation, including this node's. Later reports are ignored, because each new election
+     * would raise their terms.
      */
     private final Map<NodeId, Report> reports = new LinkedHashMap<>();
 
@@ -61,7 +62,7 @@ final class RestoreGuard {
         }
     }
 
-    /** Notes a node's report; null if it does not take part in Raft. */
+    /** Records a node's report of its log, which is null if that node does not take part in Raft. */
     void heard(Incarnation node, @Nullable LogState log) {
         Report first = reports.get(node.node());
         if (log == null) {
@@ -71,7 +72,7 @@ final class RestoreGuard {
         }
     }
 
-    /** An operator has declared a node lost, with all that only it knows. */
+    /** Stops waiting for a node's report, because an operator has declared the node and its data lost. */
     void abandon(NodeId node) {
         abandoned.add(node);
     }
@@ -83,7 +84,7 @@ final class RestoreGuard {
                 .toList();
     }
 
-    /** A learner's log does not count: it could not be elected. */
+    /** The newest log that a voter has reported. Learners are ignored, because they cannot be elected. */
     private Optional<LogState> newest() {
         return reports.values().stream()
                 .filter(report -> report.log.voters().contains(report.node.node()))

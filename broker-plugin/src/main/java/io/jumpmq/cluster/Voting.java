@@ -16,11 +16,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's control of the Raft group. It adds the catalog's members as learners and promotes them, one step at a
- * time, until 1, 3 or 5 vote: an even number tolerates no more failures than the odd one below it. On the catalog's loop.
+ * Manages the membership of the Raft group on the leader. It adds the catalog's members as learners and promotes them,
+ * one step at a time, until there are 1, 3 or 5 voters: an even number tolerates no more failures than the odd one
+ * below it. It runs on the catalog's loop.
  */
 final class Voting {
-    /** The engine's limit. */
+    /** MicroRaft's limit on learners. */
     private static final int MAX_LEARNERS = ClusterRecord.MAX_MEMBERS - Cluster.MAX_VOTERS;
 
     /** The maximum lag, in log entries, for promoting a learner. */
@@ -38,7 +39,10 @@ final class Voting {
         this.status = status;
     }
 
-    /** Takes the next step, if this node leads. A leader that was removed or has a bad disk transfers leadership. */
+    /**
+     * Makes the next membership change, if this node leads. A leader that was removed, or whose disk is full or
+     * stalled, transfers leadership instead.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.
     void tick() {
         Engine engine = log.leading();
@@ -78,7 +82,10 @@ final class Voting {
         }
     }
 
-    /** A node without any entry has not caught up, however short the log is. */
+    /**
+     * Whether a learner is reachable and close enough to the commit index to be promoted. It needs at least one entry,
+     * however short the log is.
+     */
     private boolean hasCaughtUp(Engine engine, NodeId node) {
         long index = engine.matchIndex(node);
         return liveness.isReachable(node) && index > 0 && index > engine.commitIndex() - MAX_LAG;
@@ -115,7 +122,7 @@ final class Voting {
         return 2 * voters.stream().filter(counts).count() > voters.size();
     }
 
-    /** Why the remaining nodes would have no majority without this node; null: they would have one. */
+    /** Explains why a node cannot leave; null if the remaining nodes would have a majority. */
     static @Nullable String whyNeeded(NodeId node, List<MemberState> members) {
         if (members.size() == 1) {
             return "it is the cluster's last member. Stop it instead";

@@ -23,17 +23,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the catalog in step with the state of the nodes. It compares the two after each event and each heartbeat, and proposes the
- * difference, so a proposal that is lost or stale needs no handling of its own. While nothing is wrong, that costs the same for any
- * number of queues.
+ * Reconciles the catalog with the actual state of the nodes. It compares the two after each event and each heartbeat,
+ * and proposes the difference, so a proposal that is lost or stale needs no handling of its own. While nothing is
+ * wrong, the cost does not depend on the number of queues.
  *
- * <p>The catalog's leader reports which nodes are down. Each node reports its own drain, grows the queues that it leads, and
- * returns those that it has taken over. On the catalog's loop.
+ * <p>The catalog's leader reports which nodes are down. Each node reports its own maintenance mode, adds replicas to
+ * the queues that it leads, and returns the queues that it has taken over to their preferred leaders. It runs on the
+ * catalog's loop.
  */
 public final class Controller {
     private static final long HEARTBEAT_MILLIS = 250;
 
-    /** A move survives a restart of its target, but not a longer absence. */
+    /**
+     * A queue move is cancelled when its target node has been down for this long, which is longer than a restart takes.
+     */
     private static final long MOVE_TIMEOUT_MILLIS = 60_000;
 
     /** Queue sizes and disk space change without an event, so a reconciliation is repeated this often. */
@@ -64,7 +67,7 @@ public final class Controller {
         void propose(Command command, Consumer<Boolean> answer);
     }
 
-    /** All that the result of a reconciliation depends on. */
+    /** The inputs of a reconciliation, which is skipped if they have not changed. */
     private record Inputs(
             long queueChanges,
             long availability,
@@ -79,7 +82,7 @@ public final class Controller {
     private final FailureDetector detector;
     private final LeadReturns returns;
 
-    /** The kinds of commands that are in flight, one of each at most. */
+    /** The types of the commands in flight. At most one command of each type is in flight. */
     private final Set<Class<?>> inFlight = new HashSet<>();
 
     private BooleanSupplier isDrained = () -> false;
@@ -110,12 +113,12 @@ public final class Controller {
         tags = own;
     }
 
-    /** Sets the source of how much this node can store before its disk alarm. */
+    /** Sets the supplier of the bytes that this node can still store before its disk alarm. */
     public void measureDisk(LongSupplier spareBytes) {
         spareDiskBytes = spareBytes;
     }
 
-    /** Keeps this node marked as drained for as long as the condition holds. */
+    /** Makes the catalog list this node as in maintenance mode for as long as the condition holds. */
     public void drainWhile(BooleanSupplier condition) {
         isDrained = condition;
     }
@@ -141,14 +144,17 @@ public final class Controller {
         sendHeartbeats();
     }
 
-    /** This may be called while a log entry is half applied. */
+    /** Sends heartbeats to the other members. It may be called while a log entry is half applied. */
     public void sendHeartbeats() {
         if (isRunning && host.catalog().cluster().replicates()) {
             host.sendHeartbeats(spareDiskBytes.getAsLong(), detector.extensionMillis(loop.nowMillis()));
         }
     }
 
-    /** Decides one failover and discards the result, so that the first real one does not wait for the JVM to link that code. */
+    /**
+     * Computes one failover and discards the result, so that the first real one does not wait for the JVM to link that
+     * code.
+     */
     private void rehearse() {
         Catalog catalog = host.catalog();
         if (!hasRehearsed && catalog.replicas().replicasOn(self.node()) > 0) {
@@ -160,10 +166,10 @@ public final class Controller {
         }
     }
 
-    /** The catalog, its leader or a connection has changed. */
+    /** Schedules an update, because the catalog, its leader or a connection has changed. */
     public void changed() {
         if (!isUpdateDue && host.catalog().cluster().replicates()) {
-            isUpdateDue = true; // In a turn of its own: a log entry may be half applied now.
+            isUpdateDue = true; // The update runs in a later turn, because a log entry may be half applied now.
             loop.send(loop, Controller::update, this);
         }
     }
@@ -188,7 +194,10 @@ public final class Controller {
         }
     }
 
-    /** A leader that has lost its majority is the one that is cut off, and reports nothing. */
+    /**
+     * Proposes the nodes and links that are down, if they have changed. A leader that does not reach a majority is
+     * itself cut off, and proposes nothing.
+     */
     private void reportReach(NodeAvailability agreed) {
         NodeAvailability resolved = detector.resolveCuts(agreed);
         NodeAvailability seen = host.isMajority(resolved::isUp) ? resolved : detector.correct(agreed);
@@ -197,7 +206,10 @@ public final class Controller {
         }
     }
 
-    /** This does not wait until the node's start is recorded, since it gets replicas from then on. */
+    /**
+     * Proposes this node's tags if they have changed. This does not wait until the node's start is recorded, because
+     * replicas are placed on the node from that moment.
+     */
     private void reportTags(ClusterRecord cluster) {
         if (cluster.version() >= ClusterRecord.ZONES && !tags.equals(cluster.tagsOf(self.node()))) {
             propose(new Command.TagNode(self.node(), tags));
@@ -248,10 +260,11 @@ public final class Controller {
     }
 
     /**
-     * Waits until this node, which is {@linkplain #drainWhile drained}, has handed over every quorum queue that another node can take.
+     * Waits until this node, which is {@linkplain #drainWhile in maintenance mode}, has transferred the leadership of
+     * every quorum queue that another node can lead.
      *
      * @param timeoutMillis how long to wait without any progress
-     * @return completed with whether it has
+     * @return completes with whether all transfers have finished
      */
     public CompletableFuture<Boolean> awaitHandOver(long timeoutMillis) {
         changed();

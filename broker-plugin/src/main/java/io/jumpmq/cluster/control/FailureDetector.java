@@ -17,13 +17,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The one judge of a node's peers: it tells from heartbeats which nodes are down, and which links are cut. Each
- * heartbeat names the nodes that its sender has lost, so a cut in either direction is seen from both ends. Every node
- * keeps this state, so that a new controller need not wait for a timeout of its own.
+ * Determines from heartbeats which nodes are down, and which links between two live nodes are broken (<i>cuts</i>).
+ * Each heartbeat names the nodes that its sender no longer hears, so a cut in either direction is seen from both ends.
+ * Every node keeps this state, so that a new catalog leader need not wait for a timeout of its own.
  *
- * <p>Silence counts only while this node runs: its own pause says nothing about the others. After a stall it also gives them more
- * time. All nodes apply the same log, so they are probably busy too, and a needless failover of many queues would stall them again.
- * A node may also be busy alone, as when it is behind in the log, so its heartbeats ask the others for the same extension.
+ * <p>Silence counts only while this node runs: its own pause says nothing about the others. After a stall it also
+ * extends their timeout. All nodes apply the same log, so they are probably busy too, and a needless failover of many
+ * queues would stall them again. A node may also be busy alone, as when it is behind in the log, so its heartbeats ask
+ * the others for the same extension.
  */
 public final class FailureDetector {
     /** A longer gap between two calls is a stall of this process, and counts as no more than this. */
@@ -31,10 +32,16 @@ public final class FailureDetector {
 
     private static final long MAX_EXTENSION_MILLIS = 8_000;
 
-    /** Nodes notice a failure or a return at different moments, which looks like a cut for a shorter time than this. */
+    /**
+     * A cut is <i>lasting</i> after this time. Nodes notice a failure or a restart at different moments, which looks
+     * like a shorter cut.
+     */
     private static final long LASTING_CUT_MILLIS = 2_500;
 
-    /** Clients whose work fails lose little by a wrong verdict, and need one before the lanes to queues time out. */
+    /**
+     * After this time, errors to clients name a cut as their cause. It is short, because a wrong guess does little harm
+     * and the cause must be known before the lanes to queues time out.
+     */
     private static final long SUSPECTED_CUT_MILLIS = 1_500;
 
     private final Incarnation self;
@@ -45,14 +52,14 @@ public final class FailureDetector {
 
     private long advancedMillis;
 
-    /** Added to the timeout: twice the last stall, less half the time since. */
+    /** The time added to the heartbeat timeout: twice the last stall of this node, less half the time since. */
     private long extensionMillis;
 
     public FailureDetector(Incarnation self) {
         this.self = self;
     }
 
-    // Evidence.
+    // Input.
 
     /** Watches these incarnations from now on; one that is new starts without a history. */
     public void watch(Collection<Incarnation> others) {
@@ -61,9 +68,10 @@ public final class FailureDetector {
     }
 
     /**
-     * Counts the time since the last call as silence.
+     * Adds the time since the last call to each peer's silence.
      *
-     * @param expectsAll false while the cluster has no leader: a node that was never heard may be waiting for one to record its start
+     * @param expectsAll whether a node that was never heard can time out. It is false while the cluster has no leader,
+     *     because such a node may be waiting for one to record its start
      */
     public void advance(long nowMillis, boolean expectsAll) {
         long step = Math.min(gapMillis(nowMillis), MAX_STEP_MILLIS);
@@ -80,7 +88,7 @@ public final class FailureDetector {
         return advancedMillis == 0 ? 0 : nowMillis - advancedMillis;
     }
 
-    /** The extension that this node's own stalls call for, including one that still lasts. */
+    /** The timeout extension that results from this node's own stalls, including one that still lasts. */
     public long extensionMillis(long nowMillis) {
         long gap = gapMillis(nowMillis);
         long step = Math.min(gap, MAX_STEP_MILLIS);
@@ -91,7 +99,9 @@ public final class FailureDetector {
         peer(from.node()).ifPresent(peer -> peer.heard(from, heartbeat));
     }
 
-    /** There is no connection to this node. If there was one before, that needs no timeout. */
+    /**
+     * Notes that there is no connection to a node. If the node was heard before, it counts as lost without a timeout.
+     */
     public void disconnected(NodeId node) {
         peer(node).ifPresent(Peer::disconnected);
     }
@@ -104,7 +114,10 @@ public final class FailureDetector {
         return peers.values().stream().filter(Peer::isCurrent);
     }
 
-    /** Whether an unresponsive peer is alive. A witness without a leader does not report nodes that it never heard. */
+    /**
+     * Whether a peer is unresponsive although it is alive: its heartbeats still arrive, or a third node hears it. A
+     * third node without a leader is not trusted, because it does not report nodes that it never heard.
+     */
     private boolean isBehindCut(Peer peer) {
         return peer.isUnresponsive()
                 && (peer.isCurrent()
@@ -134,7 +147,7 @@ public final class FailureDetector {
         return cutMillis.getOrDefault(cut, 0L) >= millis;
     }
 
-    // Verdicts for this node.
+    // Results that this node uses itself.
 
     /** The nodes that this one no longer hears. */
     public List<Incarnation> lost() {
@@ -172,28 +185,34 @@ public final class FailureDetector {
                 .findFirst();
     }
 
-    /** A node that is cut off from the leader cannot read in the catalog that it was declared down. */
+    /**
+     * Whether a peer's heartbeat names this node as the catalog's leader. A node that is cut off from the leader needs
+     * this, because it cannot read in the catalog that it was declared down.
+     */
     private boolean isLeader(NodeId node) {
         return current().anyMatch(witness -> node.equals(witness.last().leader()));
     }
 
-    // Verdicts for the controller.
+    // Results that the controller uses.
 
     long absentMillis(NodeId node) {
         return peer(node).map(Peer::absentMillis).orElse(0L);
     }
 
-    /** As of a node's last heartbeat; 0 without one. */
+    /** The bytes that a node can store before its disk alarm, as of its last heartbeat; 0 without a heartbeat. */
     long spareDiskBytes(NodeId node) {
         return peer(node).map(Peer::last).orElse(Heartbeat.NONE).spareDiskBytes();
     }
 
-    /** As of a node's last heartbeat; false without one. */
+    /** Whether a node had a disk alarm at its last heartbeat; false without a heartbeat. */
     public boolean hasDiskAlarm(NodeId node) {
         return spareDiskBytes(node) < 0;
     }
 
-    /** The agreed availability, corrected by what this node knows. A node that it has no evidence about stays as it is. */
+    /**
+     * Returns the catalog's record of down nodes and cuts, corrected by this node's observations. A node about which
+     * nothing is known keeps its state.
+     */
     NodeAvailability correct(NodeAvailability agreed) {
         List<NodeId> down = new ArrayList<>();
         List<Peer> up = new ArrayList<>();
@@ -208,9 +227,9 @@ public final class FailureDetector {
     }
 
     /**
-     * As {@link #correct}, with one end of each lasting cut down too, so that all nodes that are up reach each other.
-     * An end with a disk alarm is chosen first, since it cannot help to confirm. Otherwise, an end that is down stays
-     * down until its cut has healed.
+     * Like {@link #correct}, but also marks one end of each lasting cut as down, so that all nodes that are up reach
+     * each other. An end with a disk alarm is chosen first, since it cannot help to confirm messages. Otherwise, an end
+     * that is down stays down until its cut has healed.
      */
     NodeAvailability resolveCuts(NodeAvailability agreed) {
         NodeAvailability seen = correct(agreed);

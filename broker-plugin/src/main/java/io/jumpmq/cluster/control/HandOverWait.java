@@ -6,7 +6,10 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** Waits until a drained node has handed over its leads. It does not wait for moves, which may copy for hours. On the catalog's loop. */
+/**
+ * Waits until a node in maintenance mode has transferred the leadership of its queues. It does not wait for queue
+ * moves, which may copy messages for hours. It runs on the catalog's loop.
+ */
 final class HandOverWait {
     private static final long POLL_MILLIS = 20;
 
@@ -44,7 +47,10 @@ final class HandOverWait {
         }
     }
 
-    /** Until the drain is committed, any replica of this node may have to hand over. */
+    /**
+     * The number of leader transfers still to finish. Until maintenance mode is committed, every replica on this node
+     * counts.
+     */
     private long left(Catalog catalog) {
         if (!catalog.cluster().availability().isDrained(self)) {
             return catalog.replicas().replicasOn(self);

@@ -8,14 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What each node sends to each other one four times a second.
+ * The heartbeat that each node sends to every other node four times a second.
  *
  * @param lost the nodes that the sender no longer hears
  * @param spareDiskBytes how much the sender can store before its disk alarm
  * @param followsLog false while the sender cannot apply the log or act on it, so that it must lead no queue
  * @param leader the catalog's leader; null if the sender knows none
- * @param extensionMillis how much longer than the timeout the sender asks to be waited for, because it has stalled lately. Release
- *     0.2.0 neither sends nor reads this
+ * @param extensionMillis how much the receiver should extend the sender's heartbeat timeout, because the sender has
+ *     stalled lately. Release 0.2.0 neither sends nor reads this
  */
 public record Heartbeat(
         List<Incarnation> lost,

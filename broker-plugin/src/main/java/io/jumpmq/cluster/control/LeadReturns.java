@@ -16,30 +16,34 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when this node gives the queues that it has taken over back to their preferred leaders. A node must first stay
- * available for a while, and for twice as long each time that it fails soon after a return, so that leaders do not flap.
+ * Decides when this node returns the queues that it has taken over to their preferred leaders. The preferred node must
+ * first stay available for a delay. The delay doubles each time that the node fails soon after it got queues back, so
+ * that leadership does not flap.
  */
 final class LeadReturns {
 
     private static final long MIN_DELAY_MILLIS = 30_000;
     private static final long MAX_DELAY_MILLIS = 960_000;
 
-    /** A node that keeps its leads for this long starts with the shortest delay again. */
+    /** The delay is reset to its minimum if a node stays up for this long after it got queues back. */
     private static final long FORGET_MILLIS = 600_000;
 
-    /** The most hand-overs in progress from this node to one other. Each pauses its queue for as long as its batch takes. */
+    /**
+     * The most leader transfers in progress from this node to one other. Each pauses its queue until the whole batch is
+     * done.
+     */
     private static final int MAX_HAND_OVERS = 100;
 
     private static final long NEVER = Long.MIN_VALUE;
 
-    /** What this node has seen of another. */
+    /** The recent availability of another node. */
     private static final class History {
         @Nullable Incarnation incarnation;
 
         long availableSinceMillis;
         long delayMillis = MIN_DELAY_MILLIS;
 
-        /** When it was last asked to take leads, unless it has failed since. */
+        /** When queues were last returned to the node; {@code NEVER} if it has failed since. */
         long returnedMillis = NEVER;
 
         void interrupt(long nowMillis) {
@@ -59,7 +63,7 @@ final class LeadReturns {
         this.self = self;
     }
 
-    /** Notes which nodes are available now, and returns those that have been for long enough. */
+    /** Records which nodes are available now, and returns those that have been available for their delay. */
     List<NodeId> stableNodes(Catalog catalog, Predicate<NodeId> isAvailable, long nowMillis) {
         List<NodeId> members = catalog.startedMembers();
         histories.keySet().retainAll(members);
@@ -77,7 +81,7 @@ final class LeadReturns {
         return stable;
     }
 
-    /** The next hand-overs to one of the {@link #stableNodes}. */
+    /** The next leader transfers to one of the {@link #stableNodes}. */
     List<ReplicaRequest> requests(Catalog catalog, NodeId node, long nowMillis) {
         NodeAvailability availability = catalog.cluster().availability();
         long inProgress = catalog.replicas().handingOver(self).stream()

@@ -4,13 +4,13 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * What the heartbeats of one other node show. There are two verdicts:
+ * The state of one other node, as its heartbeats show it. It can fail in two ways:
  *
  * <ul>
- *   <li><i>Lost</i> is about the incarnation that the catalog has recorded. A closed lane is enough, so that the queues
- *       of a killed node fail over at once.
- *   <li><i>Unresponsive</i> is about whichever incarnation runs. It takes a timeout, here or there, so that a lane that
- *       reopens at once stops no queue.
+ * <li><i>Lost</i> applies to the incarnation that the catalog has recorded. A closed lane is enough, so that the queues
+ *     of a killed node fail over at once.
+ * <li><i>Unresponsive</i> applies to whichever incarnation runs. It needs a heartbeat timeout in either direction, so
+ *     that a lane that reopens at once stops no queue.
  * </ul>
  */
 final class Peer {
@@ -31,7 +31,7 @@ final class Peer {
     private long silentMillis;
     private long connectedMillis;
 
-    /** How long it has reported this node as lost. */
+    /** For how long the peer has reported this node as lost. */
     private long deafMillis;
 
     Peer(Incarnation self, Incarnation recorded) {
@@ -100,12 +100,17 @@ final class Peer {
         return last.lost().contains(other);
     }
 
-    /** Whether it does not hear this node. After a stall of this node, it first gets time to hear it again. */
+    /**
+     * Whether the peer does not hear this node. After a stall of this node, the peer first gets time to hear it again.
+     */
     private boolean isDeaf(long extensionMillis) {
         return hasLost(self) && deafMillis >= Math.min(extensionMillis, TIMEOUT_MILLIS);
     }
 
-    /** Whether the cluster should have it as down. Without evidence, it stays as it was. */
+    /**
+     * Whether the catalog should list the peer as down. A peer that was down stays down until it and this node hear
+     * each other.
+     */
     boolean isDown(boolean wasDown, long extensionMillis) {
         return isLost || !last.followsLog() || isDeaf(extensionMillis) || (wasDown && (!wasHeard || hasLost(self)));
     }

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Chooses the next steps towards the replicas that the queues led by this node should have. Only their leader knows how large they are.
- * It never drops a replica for being unreachable.
+ * Chooses the replicas to add and the moves to cancel for the queues that this node leads. The leader does this because
+ * only it knows a queue's size. A replica is never removed for being unreachable.
  */
 final class Reconciliation {
     /** An estimate of what a message takes on disk beside its body. */
@@ -35,11 +35,11 @@ final class Reconciliation {
     }
 
     /**
-     * New replicas for the queues that have too few, those with the fewest first. A replica gets no more of a node's spare disk space
-     * than is left for each of those that may catch up beside it.
-     * It goes to the least used zone that has a target with that space, even if it must wait for its turn there.
+     * Requests new replicas for the queues that have too few, those with the fewest first. A target node needs disk
+     * space for as many replicas of that size as may catch up on it at once. The replica is placed in the least used
+     * zone that has such a node, even if it must wait for other catch-ups there.
      *
-     * @param tooLarge receives the queues that only lack disk space
+     * @param tooLarge receives the queues for which no target has enough disk space
      */
     List<ReplicaRequest> grow(List<NodeId> targets, ToLongFunction<NodeId> spareBytes, Consumer<QueueRecord> tooLarge) {
         ReplicaIndex index = catalog.replicas();

@@ -1,6 +1,6 @@
 /**
- * The controller of replicated queues: it detects lost nodes, and proposes failover, growth and drain to the catalog, which decides them.
- * Every node runs it, on the catalog's loop. It does no I/O.
+ * The controller of replicated queues. It detects failed nodes, and proposes failovers, new replicas and maintenance
+ * mode to the catalog. Every node runs it, on the catalog's loop. It does no I/O.
  */
 @NullMarked
 package io.jumpmq.cluster.control;

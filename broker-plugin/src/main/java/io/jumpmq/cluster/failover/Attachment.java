@@ -4,7 +4,8 @@ import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.LeaderPort;
 
 /**
- * One loop's use of one leader, from a resumption to the next. An answer that belongs to an earlier attachment is ignored.
+ * One event loop's session with one leader of a queue, from one resumption to the next. An answer that belongs to an
+ * earlier attachment is ignored.
  *
  * <pre>
  * RESUMING -> OPEN -> FINISHING -> ENDED
@@ -18,7 +19,7 @@ final class Attachment {
         /** The resumption is in flight. */
         RESUMING,
         OPEN,
-        /** The leader has been asked for its position, which the next publish needs. */
+        /** The loop has asked the leader for the queue's next position, which it needs before the next publish. */
         REFRESHING,
 
         /** The leader has resigned; its last confirms and deliveries may be in flight. */
@@ -31,7 +32,7 @@ final class Attachment {
     final StallGate gate;
     Phase phase = Phase.RESUMING;
 
-    /** Whether the leader is known to take no more work. */
+    /** Whether the leader is known to accept no more publishes or requests. */
     boolean hasResigned;
 
     /** Whether the leader has answered a request that was sent after its resignation. */

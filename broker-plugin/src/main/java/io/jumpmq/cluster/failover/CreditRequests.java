@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loop's open credit requests to a clustered queue. Each needs the leader's grant, and the answers to all earlier
- * publishes, since the loop keeps those in memory.
+ * One loop's open requests for publish credit from a clustered queue. A request is granted when the leader has granted
+ * it and all earlier publishes are answered, since the loop keeps those in memory.
  */
 final class CreditRequests {
     private static final class Request {
@@ -31,6 +31,8 @@ final class CreditRequests {
     }
 
     /**
+     * Adds a request for credit.
+     *
      * @param leader null if the publishes wait for a leader
      * @param unanswered how many publishes below the number {@code nextPublish} have no answer
      */
@@ -43,7 +45,7 @@ final class CreditRequests {
         grantDue();
     }
 
-    /** The publishes that waited have been sent to a leader. */
+    /** Sends the open requests to a leader, after the publishes that waited for it. */
     void resend(CreditSource leader) {
         open.forEach(request -> send(leader, request));
     }
@@ -65,7 +67,7 @@ final class CreditRequests {
         }
     }
 
-    /** A former leader may never answer. */
+    /** Stops waiting for the grants of the former leader, which may never answer. */
     void detached() {
         open.forEach(request -> request.awaitsLeader = false);
         grantDue();

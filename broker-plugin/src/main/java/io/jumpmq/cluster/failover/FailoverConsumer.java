@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer that stays subscribed while leaders change. It counts the credit and the output window that pass through it, so that
- * each leader gets exactly the credit that no earlier one has used.
+ * A consumer that stays subscribed while its queue's leader changes. It tracks the delivery credit and the bytes in
+ * flight to the client, so that each leader gets exactly the credit that no earlier one has used.
  */
 final class FailoverConsumer {
 
@@ -34,13 +34,13 @@ final class FailoverConsumer {
     private long servedEpoch = -1;
     private int prefetch;
 
-    /** The credit mode that the session last requested. */
+    /** Whether the session last asked that deliveries need credit. */
     private boolean needsCredit;
 
-    /** The credit mode that the leader last confirmed. */
+    /** Whether the leader last confirmed that deliveries need credit. */
     private boolean usesCredit;
 
-    /** Given by the session, and neither used nor returned. */
+    /** The credit that the session has given, and that is neither used nor returned. */
     private int credit;
 
     private boolean drains;
@@ -60,7 +60,10 @@ final class FailoverConsumer {
         this.usesCredit = terms.needsCredit();
     }
 
-    /** Identifies it to every leader of an elastic queue, so that it keeps its buckets without a member id. Never 0. */
+    /**
+     * A token that identifies this consumer to every leader of an elastic queue, so that it keeps its buckets without a
+     * member id. It is never 0.
+     */
     private long token() {
         return new SplittableRandom(owner.origin.origin.id() + number).nextLong() | 1;
     }
@@ -69,13 +72,13 @@ final class FailoverConsumer {
         return isAccepted;
     }
 
-    /** Any thread may call it. */
+    /** Whether the leader still serves this consumer. Any thread may call it. */
     boolean isServed() {
         Binding bound = binding;
         return bound != null && bound.leader.port.serves(bound.number);
     }
 
-    /** Its number at a leader; 0 if that leader does not know it. */
+    /** The number by which a leader knows this consumer; 0 if that leader does not know it. */
     long numberAt(Attachment leader) {
         Binding bound = binding;
         return bound != null && bound.leader == leader ? bound.number : 0;
@@ -110,7 +113,7 @@ final class FailoverConsumer {
         }
     }
 
-    /** A leader gets back no more of its window than it has used. */
+    /** Reports bytes as written to the client, but no more than the current leader has delivered. */
     void written(int bytes) {
         Binding bound = serving();
         if (bound != null && bound.windowBytes > 0) {
@@ -154,7 +157,8 @@ final class FailoverConsumer {
     }
 
     /**
-     * Its part of a resumption. One that is leaving needs credit, and gets none.
+     * Describes this consumer for a resumption. A consumer that is leaving is registered as needing credit, and gets
+     * none, so that it receives no more deliveries.
      *
      * @param isSuspendedThere whether its last subscription was at this leader, over a lane that broke
      */
@@ -202,10 +206,10 @@ final class FailoverConsumer {
         long replaces;
         boolean isStarted;
 
-        /** Delivered by this leader, and not returned to it as written. */
+        /** The bytes that this leader has delivered, and that have not been reported to it as written. */
         int windowBytes;
 
-        /** The limit that this leader has received. */
+        /** The prefetch limit that was last sent to this leader. */
         private int sentPrefetch = prefetch;
 
         Binding(Attachment leader) {
@@ -227,7 +231,7 @@ final class FailoverConsumer {
                 owner.resigned(leader);
                 return;
             }
-            if (isAccepted) { // A leader that cannot resume consumers has subscribed it again.
+            if (isAccepted) { // The session was already answered; this was a second subscription, at a leader that cannot resume consumers.
                 if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
                     fail(outcome == ConsumeOutcome.QUEUE_DELETED);
                 }
@@ -250,7 +254,10 @@ final class FailoverConsumer {
             }
         }
 
-        /** A message that needs no acknowledgement has left its queue, so it is delivered even if the leader was lost meanwhile. */
+        /**
+         * Passes on a delivery that was held after a stall, unless its leader was lost meanwhile. An auto-ack delivery
+         * is passed on even then, because the message has already left its queue.
+         */
         private void released(Delivery delivery) {
             if (leader.hasEnded() && !terms.noAck()) {
                 discard(delivery);
@@ -266,7 +273,7 @@ final class FailoverConsumer {
             subscriber.delivered(terms.noAck() ? delivery : owner.settlements.hold(delivery, FailoverConsumer.this));
         }
 
-        /** The credit for it belongs to the next leader. */
+        /** Discards a former leader's delivery without using credit, which is kept for the next leader. */
         private void discard(Delivery delivery) {
             if (terms.noAck()) {
                 owner.queue.origins().drops().count(DropReason.CONSUMER_GONE, owner.queue.record(), 1);

@@ -29,8 +29,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port of a queue in a cluster, for the queue's whole life. It passes work to the leader that the catalog names.
- * Each loop keeps its unanswered work in an {@link OriginQueue}, so that a change of leader is only a pause.
+ * The {@link QueuePort} of a queue in a cluster, which stays the same when the leader changes. It forwards operations
+ * to the leader that the catalog names. Each loop keeps its unanswered operations in an {@link OriginQueue}, so that
+ * clients see a change of leader only as a pause.
  */
 public final class FailoverQueue implements QueuePort {
     /** How long clients wait for a queue that has no working leader. */
@@ -41,7 +42,7 @@ public final class FailoverQueue implements QueuePort {
     private final QueueRecord record;
     private final Origins origins;
 
-    /** By loop index. Created at the loop's first use of the queue. */
+    /** Each loop's state for this queue, by loop index. It is created at the loop's first use of the queue. */
     private final AtomicReferenceArray<@Nullable OriginQueue> byLoop;
 
     private volatile LeaderLocation route;
@@ -58,12 +59,12 @@ public final class FailoverQueue implements QueuePort {
 
     // The leader.
 
-    /** Any thread may call it. */
+    /** Where the queue's leader is now. Any thread may call it. */
     public LeaderLocation route() {
         return route;
     }
 
-    /** The catalog has another leader or replica set. On the catalog's loop. */
+    /** Tells every loop of the queue's new leader or replica set. Call it on the catalog's loop. */
     public void follow(LeaderLocation next) {
         LeaderLocation before = route;
         route = next;
@@ -88,7 +89,7 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** The leader waits for this loop's resumption. On that loop. */
+    /** Sends the resumption that the leader has requested from a loop. Call it on that loop. */
     public void resumptionRequested(Loop loop) {
         OriginQueue queue = byLoop.get(loop.index());
         if (queue != null) {
@@ -98,7 +99,10 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** A loop's lane to a node has closed. Call this on that loop, before failing the work that the lane carried. */
+    /**
+     * Handles the loss of a loop's lane to a node. Call it on that loop, before failing the operations that the lane
+     * carried.
+     */
     public void laneLost(Loop from, NodeId node) {
         if (route.node().equals(node)) {
             noteDown(from.nowMillis());
@@ -109,19 +113,19 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** A loop has a new lane to a node. Any thread. */
+    /** Resets the failover timeout if a new lane leads to the leader's node. Any thread may call it. */
     public void laneOpened(NodeId node) {
         if (route.node().equals(node)) {
             noteUp();
         }
     }
 
-    /** The leader works, or may work again, so the next failure starts a new timeout. */
+    /** Resets the failover timeout, because the leader works or may work again. */
     void noteUp() {
         downSinceMillis = NEVER;
     }
 
-    /** Returns for how long the queue has been down. */
+    /** Starts the failover timeout unless it is running, and returns for how long the queue has been down. */
     long noteDown(long nowMillis) {
         long since = Math.min(downSinceMillis, nowMillis);
         downSinceMillis = since;
@@ -154,7 +158,10 @@ public final class FailoverQueue implements QueuePort {
         return queue;
     }
 
-    /** Whether a query may go straight to the leader: it follows no work of this loop, and has no failover to await. */
+    /**
+     * Whether a query may go straight to the leader: the queue is not replicated, and this loop has sent nothing that
+     * the query could overtake.
+     */
     private boolean needsNoAttachment(Loop from) {
         return !route.isReplicated() && !isUsedBy(from);
     }
@@ -185,7 +192,7 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** Publishes one of the messages for which a {@link MoveWait} waits. */
+    /** Publishes a message of an unfinished move. It bypasses the {@link MoveWait}, which waits for these messages. */
     public void publishMoved(Loop from, Publication publication) {
         on(from).publishes.add(publication.message(), publication);
     }
@@ -205,7 +212,10 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** Unanswered publishes take this node's memory too. */
+    /**
+     * The publish window, which is 0 if the leader's is 0 or this node is out of memory: unanswered publishes are kept
+     * here too.
+     */
     @Override
     public int creditWindow() {
         return origins.isMemorySpent() || route.port().creditWindow() == 0
@@ -336,7 +346,10 @@ public final class FailoverQueue implements QueuePort {
         return route.port().elasticFigures();
     }
 
-    /** A publish that is not yet safe would be resent to the next leader, which gives it a higher position. */
+    /**
+     * Answers with the queue's next position. A replicated queue first makes all earlier publishes safe, because a
+     * resend to the next leader would give them higher positions.
+     */
     @Override
     public void mark(Loop from, Receiver<QueueReply<Long>> answer) {
         if (!route.isReplicated()) {
@@ -356,7 +369,10 @@ public final class FailoverQueue implements QueuePort {
         on(from).requests.sendUntilAnswered((leader, reply) -> leader.delete(from, request, reply), answer);
     }
 
-    /** A new leader starts a new lease, so this is not repeated. */
+    /**
+     * Renews the queue's {@code x-expires} lease. It is not repeated after a failover, because a new leader starts a
+     * new lease.
+     */
     @Override
     public void touch(Loop from) {
         route.port().touch(from);
@@ -390,7 +406,8 @@ public final class FailoverQueue implements QueuePort {
         for (int index = 0; index < byLoop.length(); index++) {
             OriginQueue queue = byLoop.get(index);
             if (queue != null) {
-                // At the end of the catalog's turn, so that an evicted connection is closed before its consumers end.
+                // Sent at the end of the catalog's turn, so that an evicted connection is closed before its consumers
+                // are cancelled.
                 from.send(queue.loop, OriginQueue::deleted, queue);
             }
         }

@@ -33,7 +33,7 @@ final class LeaderBackoff {
                 delayMillis);
     }
 
-    /** A retry lengthens a pause by an eighth at most. */
+    /** The delay before the next attempt: an eighth of the wait so far, within the limits. */
     private static long delayMillis(long waitedMillis) {
         return Math.max(MIN_DELAY_MILLIS, Math.min(waitedMillis / 8, MAX_DELAY_MILLIS));
     }

@@ -7,10 +7,11 @@ import io.jumpmq.broker.queue.port.LeaderPort;
 import java.util.function.Supplier;
 
 /**
- * Where the catalog puts a queue's leader.
+ * The location of a queue's leader, according to the catalog.
  *
  * @param isHere whether the leader is on this node
- * @param leader its port now, or one that answers that there is no leader. Any thread
+ * @param leader supplies the leader's current port, or a port that answers that there is no leader. Any thread may call
+ *     it
  */
 public record LeaderLocation(ReplicaSet replicas, boolean isHere, Supplier<LeaderPort> leader) {
     public QueueSite site() {
@@ -29,17 +30,20 @@ public record LeaderLocation(ReplicaSet replicas, boolean isHere, Supplier<Leade
         return replicas.epoch();
     }
 
-    /** False in epoch 0: no other leader can take over the log, so nothing is gained by waiting until it is safe. */
+    /**
+     * Whether the queue has leader epochs. In epoch 0 no other leader can take over its log, so there is no need to
+     * wait until writes are safe.
+     */
     boolean isReplicated() {
         return epoch() > 0;
     }
 
-    /** Whether both name the same replica, in whichever incarnation of its node. */
+    /** Whether the other location is the same replica on the same node, in any incarnation of that node. */
     public boolean leadsTo(QueueSite other) {
         return site().id() == other.id() && node().equals(other.node().node());
     }
 
-    /** Whether the epoch began with a hand-over, so that the previous leader still answers. */
+    /** Whether the epoch began with a planned leader transfer, so that the previous leader still answers. */
     boolean followsHandOver() {
         return !isReplicated() || replicas.seen() != Long.MAX_VALUE;
     }

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /** One loop's consumers of one queue, from their subscription to their departure. */
 final class OriginConsumers {
-    /** Consumers that leave, with the deliveries that return in the same step. */
+    /** Consumers that are cancelled or closed together, with the deliveries that are requeued in the same step. */
     private static final class Departure {
         final List<FailoverConsumer> consumers;
         final List<Delivery> unsettled;
 
-        /** Null for a cancel, after which deliveries in flight still reach the client. */
+        /** Why the channel closed; null for a cancel, after which deliveries in flight still reach the client. */
         final @Nullable ConsumerExit exit;
 
         final Receiver<Integer> done;
@@ -42,7 +42,7 @@ final class OriginConsumers {
 
     private final OriginQueue owner;
 
-    /** In the order of subscribing. Any thread may read it. */
+    /** The consumers by number, in the order in which they subscribed. Any thread may read it. */
     private final Map<Long, FailoverConsumer> byNumber = new ConcurrentSkipListMap<>();
 
     private final Set<Departure> departures = new LinkedHashSet<>();
@@ -61,7 +61,7 @@ final class OriginConsumers {
         return byNumber.isEmpty() && departures.isEmpty();
     }
 
-    /** Any thread may call it. */
+    /** The consumer with this number; null if there is none. Any thread may call it. */
     @Nullable FailoverConsumer get(long number) {
         return byNumber.get(number);
     }
@@ -107,7 +107,10 @@ final class OriginConsumers {
         List.copyOf(departures).forEach(this::send);
     }
 
-    /** Without a leader a departure completes at once: the next resumption omits its consumers and deliveries. */
+    /**
+     * Sends a departure to the leader. Without a leader it normally completes at once, because the next resumption
+     * omits its consumers and deliveries.
+     */
     private void send(Departure departure) {
         Attachment leader = owner.attachment();
         if (departure.isInFlight || (leader != null && !leader.hasConsumers())) {
@@ -137,7 +140,7 @@ final class OriginConsumers {
         }
     }
 
-    /** An auto-delete queue has to see its last consumer leave. */
+    /** Whether a departure must reach a leader: an auto-delete queue has to see its last consumer leave. */
     private boolean needsLeader(Departure departure) {
         return owner.queue.record().autoDelete() && departure.consumers.stream().anyMatch(FailoverConsumer::isAccepted);
     }

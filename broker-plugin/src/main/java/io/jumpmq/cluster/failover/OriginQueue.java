@@ -18,25 +18,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loop's work for one queue. Four parts keep that work; this class gives them an {@link Attachment} to send it to, and decides
- * how long they wait for one.
+ * One loop's unanswered work for one queue, which is kept in {@link Publishes}, {@link OriginConsumers}, {@link
+ * Settlements} and {@link Requests}. This class gives them an {@link Attachment} to the leader, and decides how long
+ * they wait for one.
  *
- * <p>A quorum queue is waited for until it has been down for {@link FailoverQueue#TIMEOUT_MILLIS}; a classic queue only across a
- * hand-over. After that, each new piece of work gets one attempt, and fails with it.
+ * <p>Work waits for a quorum queue until it has been down for {@link FailoverQueue#TIMEOUT_MILLIS}, and for a classic
+ * queue only during a leader transfer. After that, each new operation gets one attempt to reach a leader, and fails if
+ * that attempt fails.
  */
 final class OriginQueue {
     private static final long CHECKPOINT_MILLIS = 100;
 
-    /** In epoch 0 a checkpoint only frees memory. */
+    /**
+     * The checkpoint interval of a queue that is not replicated. It is longer, because there a checkpoint only frees
+     * memory.
+     */
     private static final long UNREPLICATED_CHECKPOINT_MILLIS = 1_000;
 
     /** How long this node's catalog may take to show a change that the leader's node has applied. */
     private static final long CATALOG_LAG_MILLIS = 2_000;
 
-    /** No publish is sent with a position older than this: to recognize it, the next leader reads all messages from there on. */
+    /**
+     * The maximum age of {@link #position} when a publish is sent. To recognize a resend, the next leader reads all
+     * messages from that position on.
+     */
     private static final long STALE_POSITION_MILLIS = 1_000;
 
-    /** A time without an open attachment. */
+    /** A period without an open attachment. */
     private static final class Pause {
         final long startMillis;
         boolean isRetryScheduled;
@@ -68,12 +76,15 @@ final class OriginQueue {
     /** The epoch of the leader that last knew this loop's deliveries. */
     private long epoch;
 
-    /** No publish that is sent from now on gets a lower position. */
+    /** The queue's next position, as last reported. No publish that is sent from now on gets a lower one. */
     private long position;
 
     private long positionMillis;
 
-    /** When the catalog last began an epoch. Its leader is about to start, however long the pause has lasted. */
+    /**
+     * When the catalog last began a leader epoch. Retries are frequent again from then on, because the new leader is
+     * about to start.
+     */
     private long epochMillis;
 
     private @Nullable Timer nextCheckpoint;
@@ -91,7 +102,7 @@ final class OriginQueue {
         this.moveWait = new MoveWait(queue.record(), loop);
     }
 
-    // The methods from here on serve the four parts.
+    // The following methods are for Publishes, OriginConsumers, Settlements and Requests.
 
     @Nullable Attachment attachment() {
         return attachment;
@@ -105,14 +116,17 @@ final class OriginQueue {
         return position;
     }
 
-    /** Work waits for a leader: resumes, unless an attempt is in flight or scheduled. */
+    /** Sends a resumption because work waits for a leader, unless an attempt is in flight or scheduled. */
     void requireLeader() {
         if (attachment == null && (pause == null || !pause.isRetryScheduled)) {
             resume();
         }
     }
 
-    /** Call before a publish. After a pause in publishing, holds back new work until the leader reports its position. */
+    /**
+     * Asks the leader for the queue's next position if the known one is stale, and holds back new work until it
+     * answers. Call it before a publish.
+     */
     void refreshPosition() {
         if (!route.isReplicated()) {
             return;
@@ -143,7 +157,7 @@ final class OriginQueue {
 
     // Events.
 
-    /** The catalog has changed. */
+    /** Follows a change of the queue's leader or epoch in the catalog. */
     void follow(LeaderLocation next) {
         LeaderLocation before = route;
         route = next;
@@ -155,12 +169,12 @@ final class OriginQueue {
         }
     }
 
-    /** Resumes, unless the leader that runs now already knows this loop. */
+    /** Sends a resumption, unless the current leader already knows this loop. */
     void verifyLeader() {
         if (attachment == null) {
             resume();
         } else {
-            checkpoint(); // Fails if the node has replaced its leader.
+            checkpoint(); // This fails if the node has started a new leader of the queue.
         }
     }
 
@@ -179,7 +193,7 @@ final class OriginQueue {
         resume();
     }
 
-    /** The catalog has deleted the queue. */
+    /** Ends all work after the leader's last answers, because the catalog has deleted the queue. */
     void deleted() {
         Attachment current = attachment;
         if (current == null) {
@@ -214,7 +228,7 @@ final class OriginQueue {
 
     private void resume() {
         if (!route.isReplicated()) {
-            settlements.fail(); // Without epochs, a position may now name another message.
+            settlements.fail(); // Without leader epochs, a position may now belong to another message.
         }
         pause().isRetryScheduled = false;
         Attachment next = new Attachment(this, route);
@@ -285,7 +299,9 @@ final class OriginQueue {
 
     // Checkpoints.
 
-    /** Something was sent that the leader has to make safe. All queues use the same tick, and so share a commit. */
+    /**
+     * Schedules a {@link #checkpoint} for what was just sent. All queues use the same tick, and so share a disk flush.
+     */
     void checkpointSoon() {
         if (nextCheckpoint == null) {
             nextCheckpoint = loop.scheduleTick(
@@ -297,7 +313,7 @@ final class OriginQueue {
         }
     }
 
-    /** Asks the leader to answer when all that was sent is safe. */
+    /** Asks the leader to answer when everything that this loop has sent so far is safe. */
     void checkpoint() {
         Attachment leader = attachment;
         if (leader == null || leader.phase != Phase.OPEN) {
@@ -330,7 +346,10 @@ final class OriginQueue {
 
     // Detaching.
 
-    /** As {@link #resigned}, when another leader is already waiting or there will be none. */
+    /**
+     * Like {@link #resigned}, but with a short timeout, because the next leader is already waiting or the queue is
+     * deleted.
+     */
     private void awaitLastAnswersBriefly(Attachment leader) {
         leader.hasResigned = true;
         if (leader.takesWork()) {
@@ -353,7 +372,7 @@ final class OriginQueue {
         });
     }
 
-    /** A leader has answered a publish or a request, which may have been its last answer. */
+    /** Looks for the next leader if a resigned leader has now answered all publishes and requests. */
     void answered(Attachment leader) {
         if (leader.hasAnsweredAll && !leader.hasEnded() && !publishes.isInFlight() && !requests.isInFlight()) {
             retry(leader);
@@ -389,7 +408,10 @@ final class OriginQueue {
                 now - Math.max(current.startMillis, epochMillis));
     }
 
-    /** A leader in epoch 0 refuses work only if the queue is being deleted or moved, or its node stops. */
+    /**
+     * Waits briefly for the catalog to show why a leader without replication has refused work, and then fails the work.
+     * Such a leader refuses only if the queue is being deleted or moved, or its node stops.
+     */
     private void awaitCatalog(Pause current) {
         long lagMillis = route.isHere() ? 0 : CATALOG_LAG_MILLIS;
 
@@ -436,7 +458,10 @@ final class OriginQueue {
         consumers.detached();
     }
 
-    /** Frees what a former leader, and the lane to it, may still keep for this loop. */
+    /**
+     * Closes this loop's consumers and releases its deliveries at a former leader, so that the leader and the lane to
+     * it free them.
+     */
     private void giveBack(LeaderPort leader, List<Long> numbers, List<Delivery> deliveries) {
         if (!numbers.isEmpty()) {
             leader.close(loop, numbers, List.of(), ConsumerExit.INTERRUPTED, closed -> {});

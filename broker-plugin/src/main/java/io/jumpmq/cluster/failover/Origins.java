@@ -13,9 +13,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** This node's event loops as origins, and what they share across queues. */
+/** The state of this node's event loops as origins (clients of queue leaders) that is shared across queues. */
 public final class Origins {
-    /** A loop reports its kept messages to the memory budget in steps of this size. */
+    /** A loop reports the size of its unanswered publishes to the memory budget in steps of this size. */
     private static final long REPORT_BYTES = 64 << 10;
 
     private final List<OriginLoop> loops;

@@ -11,7 +11,7 @@ import java.util.Map;
 final class Pauses {
     private final Loop loop;
 
-    /** The earliest first. */
+    /** When each waiting queue times out, the earliest first. */
     private final Map<OriginQueue, Long> deadlines = new LinkedHashMap<>();
 
     private boolean isScheduled;

@@ -24,10 +24,10 @@ final class Publishes {
         /** Null if the publisher wants no answer. */
         final @Nullable Publication publication;
 
-        /** How many leaders may have taken it. */
+        /** How many leaders may have enqueued the message. */
         int attempts;
 
-        /** No leader has given it a lower position. */
+        /** A lower bound of the position that any leader has given the message. */
         long position = Resumption.NO_RESENDS;
 
         long sentMillis;
@@ -89,7 +89,11 @@ final class Publishes {
         return inFlight > 0;
     }
 
-    /** @param publication null if the publisher wants no answer */
+    /**
+     * Keeps a publish until it is answered, and sends it as soon as there is a leader.
+     *
+     * @param publication null if the publisher wants no answer
+     */
     void add(Message message, @Nullable Publication publication) {
         Attachment leader = owner.attachment();
 
@@ -120,7 +124,7 @@ final class Publishes {
         return lowest[0];
     }
 
-    /** A leader has answered the resumption. */
+    /** Registers for the answers of a leader that has accepted the resumption. */
     void attach(Attachment leader) {
         answers = new Answers(leader);
         leader.port.attach(owner.loop, answers);
@@ -164,7 +168,10 @@ final class Publishes {
         inFlight++;
     }
 
-    /** A hand-over keeps all that the leader has enqueued, but a failover only what is safe. */
+    /**
+     * Whether the leader must answer a publish only once it is safe. A leader transfer keeps every enqueued message,
+     * but a failover keeps only the safe ones.
+     */
     private boolean awaitsSafety(Kept publish) {
         return publish.publication != null || owner.queue.failsOver();
     }
@@ -191,7 +198,11 @@ final class Publishes {
         credit.detached();
     }
 
-    /** @param ifUnsent the outcome of those that no leader can have taken */
+    /**
+     * Fails all unanswered publishes.
+     *
+     * @param ifUnsent the outcome of those that no leader can have enqueued
+     */
     void fail(PublishOutcome ifUnsent) {
         boolean isDeleted = owner.queue.record().isDeleted();
         kept.takeUpTo(kept.nextTag() - 1, (number, publish) -> {

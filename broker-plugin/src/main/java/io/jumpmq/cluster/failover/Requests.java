@@ -20,12 +20,12 @@ final class Requests {
             return false;
         }
 
-        /** The result for the client. */
+        /** Converts the leader's result into the one for the client. */
         default R accept(R result) {
             return result;
         }
 
-        /** A result has come from a former leader. */
+        /** Undoes a result that came too late, from a former leader. */
         default void discard(LeaderPort leader, R result) {}
     }
 
@@ -54,7 +54,10 @@ final class Requests {
         add(new Request<>(call, false, answer));
     }
 
-    /** A message that was fetched for a lost answer returns to the queue, unless it needed no acknowledgement. */
+    /**
+     * Fetches a message. If the answer is lost, the message is requeued and the request repeated, except in auto-ack
+     * mode.
+     */
     void get(boolean noAck, Receiver<QueueReply<Fetched>> answer) {
         add(new Request<>(new Get(noAck), !noAck, answer));
     }

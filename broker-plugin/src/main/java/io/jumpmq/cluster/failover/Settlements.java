@@ -20,16 +20,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deliveries that one loop has from one queue, until their settlements are safe. A session knows a delivery by an attempt that
- * is given here and stays the same; each leader knows it by its own, from the delivery or from a claim.
+ * The deliveries that one loop has received from one queue, until their settlements are safe. A delivery is identified
+ * by an <i>attempt</i> number. The session gets one that is assigned here and survives failovers. Each leader assigns
+ * its own, when it delivers the message or grants this loop's <i>claim</i> to it in a resumption.
  */
 final class Settlements {
     private static final byte[] EMPTY = {};
 
-    /** A checkpoint after this many settlements keeps the ledger of a fast consumer small. */
+    /**
+     * A checkpoint is requested after this many settlements, so that few of a fast consumer's settlements are kept in
+     * memory.
+     */
     private static final int CHECKPOINT_SETTLEMENTS = 4_096;
 
-    /** A delivery. It does not keep the message. */
+    /** The state of a delivery, without its message. */
     static final class Held {
         private final long position;
         private final int bucket;
@@ -38,7 +42,7 @@ final class Settlements {
         /** The consumer whose prefetch limit it counts against. */
         private @Nullable FailoverConsumer consumer;
 
-        /** Null until the client settles it. */
+        /** How the client has settled the delivery; null until it does. */
         private @Nullable Settlement how;
 
         private @Nullable MessageHeader annotation;
@@ -47,7 +51,7 @@ final class Settlements {
         /** Whether a leader may have applied its settlement. */
         private boolean wasSent;
 
-        /** Whether a leader has refused the claim to it, so that its settlement means nothing. */
+        /** Whether a leader has refused the claim to this delivery, so that its settlement is ignored. */
         private boolean isVoid;
 
         /** Whether the leader lacks the message, so that its settlement only frees its bucket. */
@@ -66,16 +70,19 @@ final class Settlements {
     /** The deliveries that the client has not settled, by the session's attempt. */
     private final UnackedDeliveries<Held> unsettled = new UnackedDeliveries<>();
 
-    /** Settled by the client, and waiting for a leader. */
+    /** The deliveries that the client has settled while there was no leader. */
     private final List<Held> unsent = new ArrayList<>(0);
 
-    /** Acknowledged or rejected at the leader, and waiting for a checkpoint. Oldest first. */
+    /**
+     * The deliveries whose acknowledgement or rejection was sent to the leader and waits for a checkpoint, oldest
+     * first.
+     */
     private final ArrayDeque<Held> unsafe = new ArrayDeque<>(0);
 
     private long sentCount;
     private boolean isCheckpointDue;
 
-    /** Stands for the message in a settlement, of which a leader reads only position and attempt. */
+    /** A placeholder for the message in a settlement, of which a leader reads only the position and the attempt. */
     private @Nullable Message stub;
 
     Settlements(OriginQueue owner) {
@@ -86,7 +93,7 @@ final class Settlements {
         return unsettled.size() == 0 && unsent.isEmpty() && unsafe.isEmpty();
     }
 
-    /** Keeps a leader's delivery, and returns the one for the session. */
+    /** Records a leader's delivery, and returns a copy with the session's attempt number. */
     Delivery hold(Delivery delivery, @Nullable FailoverConsumer consumer) {
         Message message = delivery.message();
         if (stub == null) {
@@ -166,14 +173,15 @@ final class Settlements {
         }
     }
 
-    /** Records a settlement. Returns the delivery, or null if no leader is to hear of it. */
+    /** Records a settlement. Returns the delivery, or null if the settlement must not be sent to a leader. */
     private @Nullable Held settle(@Nullable Attachment leader, Settlement how, Delivery delivery) {
         boolean isDeferred = how == Settlement.DEFER;
         Held held = isDeferred ? unsettled.get(tagOf(delivery)) : unsettled.take(tagOf(delivery));
         if (held == null) {
             return null;
         }
-        // A message that comes back counts until a leader has it. Otherwise a new leader would deliver the next first.
+        // A requeued message counts against the prefetch limit until a leader has the requeue. Otherwise a new leader
+        // would deliver the next message first.
         held.consumer = isDeferred || how.isFinal() ? null : held.consumer;
         if (isDeferred) {
             return held.isVoid ? null : held;
@@ -191,7 +199,7 @@ final class Settlements {
         return held;
     }
 
-    /** Forgets the deliveries of a channel that closes, and returns them as the last leader knows them. */
+    /** Forgets the deliveries of a channel that closes, and returns them with the last leader's attempt numbers. */
     List<Delivery> take(List<Delivery> deliveries) {
         List<Delivery> taken = new ArrayList<>(deliveries.size());
         for (Delivery delivery : deliveries) {
@@ -206,7 +214,7 @@ final class Settlements {
         return taken;
     }
 
-    // Safety.
+    // Waiting until settlements are safe.
 
     private void sent(Held held, Settlement how) {
         if (!how.isFinal() || held.holdsBucketOnly) {
@@ -220,7 +228,7 @@ final class Settlements {
             owner.checkpointSoon();
         } else if (!isCheckpointDue) {
             isCheckpointDue = true;
-            owner.loop.send(owner.loop, Settlements::checkpoint, this); // This runs after the rest of the commit.
+            owner.loop.send(owner.loop, Settlements::checkpoint, this); // This runs after the other settlements of the same transaction.
         }
     }
 
@@ -234,7 +242,7 @@ final class Settlements {
         return sentCount;
     }
 
-    /** A checkpoint has covered the first {@code count} final settlements. */
+    /** Reports the first {@code count} final settlements as safe, because a checkpoint has covered them. */
     void safe(long count) {
         while (unsafe.size() > sentCount - count) {
             report(unsafe.remove(), true);
@@ -250,7 +258,7 @@ final class Settlements {
 
     // A change of leader.
 
-    /** The deliveries that the attached leader still has out. */
+    /** The deliveries that are still unsettled at the attached leader. */
     List<Delivery> atLeader() {
         return toClaim().stream().map(this::forLeader).toList();
     }
@@ -279,7 +287,7 @@ final class Settlements {
                 .toList();
     }
 
-    /** The claims that a leader has granted, as it knows them. */
+    /** The deliveries whose claims a leader has granted, with that leader's attempt numbers. */
     List<Delivery> granted(List<Held> claimed, Resumed answer) {
         List<Delivery> granted = new ArrayList<>();
         for (int i = 0; i < claimed.size(); i++) {
@@ -323,7 +331,7 @@ final class Settlements {
                 byKind.computeIfAbsent(how, unused -> new ArrayList<>()).add(forLeader(held));
                 sent(held, how);
             } else if (held.wasSent && held.attempt == Resumed.GONE) {
-                held.isVoid = false; // An earlier leader applied it, which is safe once this one's log is.
+                held.isVoid = false; // An earlier leader applied the settlement. It is safe once this leader's log is.
                 sent(held, how);
             } else {
                 report(held, false);
@@ -333,7 +341,7 @@ final class Settlements {
         byKind.forEach((how, deliveries) -> leader.port.settle(owner.loop, how, deliveries));
     }
 
-    /** No leader knows the deliveries any more. */
+    /** Forgets all deliveries because no leader knows them any more, and reports their settlements as failed. */
     void fail() {
         unsent.forEach(held -> report(held, false));
         unsent.clear();

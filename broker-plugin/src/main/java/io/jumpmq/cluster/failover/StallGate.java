@@ -7,19 +7,20 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the deliveries of one {@link Attachment} after a {@linkplain Stalls stall}. They may have waited in a socket while
- * their leader took them back, or come from a leader on this node that has been replaced. So they wait until the leader has
- * answered a request that was sent after the stall. For a quorum queue that is a checkpoint, which needs its followers.
+ * Holds the deliveries of one {@link Attachment} after this process has {@linkplain Stalls stalled}. They may have
+ * waited in a socket while their leader requeued them, or come from a leader on this node that has been replaced. So
+ * they wait until the leader has answered a request that was sent after the stall. For a quorum queue that request is a
+ * checkpoint, which the leader cannot answer without its followers.
  */
 final class StallGate {
     private final OriginQueue owner;
     private final Attachment leader;
     private final Loop loop;
 
-    /** The held deliveries, and all that the leader has sent behind them. */
+    /** The held deliveries, and the events that the leader has sent after them. */
     private final ArrayDeque<Runnable> held = new ArrayDeque<>(0);
 
-    /** When the last request was sent that the leader has answered. */
+    /** The send time of the last request that the leader has answered. */
     private long verifiedMillis = Stalls.NEVER;
 
     /** Ends the wait for the request in flight; null if there is none. */
@@ -36,7 +37,10 @@ final class StallGate {
         return !held.isEmpty() || isInDoubt();
     }
 
-    /** No other node can take over a classic queue of this one. */
+    /**
+     * Whether the leader has answered no request since the last stall. A classic queue on this node is never in doubt,
+     * because no other node can take it over.
+     */
     private boolean isInDoubt() {
         return verifiedMillis < owner.queue.origins().stalls().outdatedBefore(loop.nowMillis())
                 && !leader.hasEnded()
@@ -66,7 +70,8 @@ final class StallGate {
 
     private void verify() {
         long sentMillis = loop.nowMillis();
-        // A leader that is neither replaced nor cut off in this time only has trouble writing, and needs its consumers.
+        // Release the deliveries at the timeout. A leader that is neither replaced nor cut off by then only has trouble
+        // writing, and needs its consumers.
         Timer started =
                 loop.schedule(() -> verified(sentMillis + FailoverQueue.TIMEOUT_MILLIS), FailoverQueue.TIMEOUT_MILLIS);
         timeout = started;
@@ -106,7 +111,7 @@ final class StallGate {
         }
     }
 
-    /** The attachment has ended. The held events follow as late ones, each in a call of its own. */
+    /** Releases the held events when the attachment has ended. Each runs later, in a task of its own. */
     void end() {
         endRequest();
         held.forEach(event -> loop.send(loop, Runnable::run, event));

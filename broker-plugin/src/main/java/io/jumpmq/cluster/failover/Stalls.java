@@ -1,19 +1,22 @@
 package io.jumpmq.cluster.failover;
 
 /**
- * Notices that this process has not run for so long that the cluster may have declared it down, and given its queues and
- * deliveries to others. The loop that keeps in touch with the cluster reports; any thread may ask.
+ * Detects that this process was paused for so long that the cluster may have declared it down, and given its queues and
+ * deliveries to others. The catalog's loop reports that it is running; any thread may query.
  */
 public final class Stalls {
     static final long NEVER = Long.MIN_VALUE;
 
-    /** Below the failure timeout of 2 s, since the last heartbeat before a stall may be 250 ms old. */
+    /**
+     * A longer pause is a stall. This is below the failure timeout of 2 s, since the last heartbeat before a stall may
+     * be 250 ms old.
+     */
     private static final long STALL_MILLIS = 1_500;
 
     private volatile long runningMillis = NEVER;
     private volatile long wokeMillis = NEVER;
 
-    /** To be called at least once a second. */
+    /** Records that the process is running. Call it at least once a second. */
     public void noteRunning(long nowMillis) {
         if (isStalled(nowMillis)) {
             wokeMillis = nowMillis;
@@ -27,8 +30,8 @@ public final class Stalls {
     }
 
     /**
-     * What this process learned before the returned time may be outdated by a stall; {@link #NEVER} if nothing is. A stall
-     * counts until every replaced leader and broken lane has timed out.
+     * Returns the time before which this process's knowledge may be outdated by a stall; {@link #NEVER} if there was no
+     * recent stall. A stall is recent until every replaced leader and broken lane has timed out.
      */
     long outdatedBefore(long nowMillis) {
         if (isStalled(nowMillis)) {

@@ -23,20 +23,20 @@ final class Backoff {
         return Math.max(0, notBeforeMillis - nowMillis);
     }
 
-    /** An attempt has succeeded. */
+    /** Resets the pause, because an attempt has succeeded. */
     void succeeded() {
         pauseMillis = 0;
     }
 
-    /** An attempt has failed without reaching the peer. */
+    /** Records an attempt that failed without reaching the peer. */
     void unreachable(long nowMillis) {
         failed(nowMillis);
         wasUnreachable = true;
     }
 
     /**
-     * Some link to the peer has opened. That ends a pause for an unreachable peer. Any other pause continues, or two links that fail
-     * as soon as they are open would restart each other without one.
+     * Ends the pause if the peer was unreachable, because another link to it has opened. Any other pause continues:
+     * otherwise two links that fail as soon as they are open would keep restarting each other without a pause.
      *
      * @return whether the peer was unreachable
      */
@@ -50,7 +50,7 @@ final class Backoff {
         return hasReturned;
     }
 
-    /** An attempt has failed. Attempts that fail together count once. */
+    /** Doubles the pause after a failed attempt. Attempts that fail together count once. */
     void failed(long nowMillis) {
         if (nowMillis >= notBeforeMillis) {
             pauseMillis = Math.min(Links.MAX_PAUSE_MILLIS, Math.max(MIN_PAUSE_MILLIS, 2 * pauseMillis));

@@ -10,8 +10,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records over a lane in batches, which leave when the loop's round ends. Each batch carries its sequence number and
- * the receiver's incarnation. A large one is sent in fragments.
+ * Sends records over a lane in batches, which are written when the event loop has handled all ready sockets and tasks
+ * (a <i>round</i>). Each batch carries its sequence number and the receiver's incarnation. A large one is sent in
+ * fragments.
  */
 public class BatchWriter {
     /** A batch's header: its sequence number and the receiver's incarnation. */
@@ -29,8 +30,8 @@ public class BatchWriter {
     private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
 
     /**
-     * The records that were begun and not ended. One stays unfinished after an OutOfMemoryError, and later bytes would
-     * be read as its rest.
+     * The number of records that were begun and not ended. An OutOfMemoryError leaves one unfinished, and the lane must
+     * then close, because the receiver would read later bytes as the rest of that record.
      */
     private int unfinished;
 
@@ -95,7 +96,7 @@ public class BatchWriter {
         }
     }
 
-    /** Sends what {@linkplain Lane#extend not every version knows}, ahead of the records that wait. */
+    /** Sends an optional {@linkplain Lane#extend extension}, ahead of the records that wait. */
     public void extend(int extension, ByteBuf content) {
         if (lane == null) {
             content.release();
@@ -153,7 +154,7 @@ public class BatchWriter {
         return (int) crc.getValue();
     }
 
-    /** Sends what waits, as far as the lane can take it. */
+    /** Sends the waiting batches while the lane is writable. */
     public void goOn() {
         while (lane != null && !waiting.isEmpty() && lane.isWritable()) {
             if (Fragments.sendNext(lane, waiting.element())) {

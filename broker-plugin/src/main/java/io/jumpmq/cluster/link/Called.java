@@ -35,7 +35,8 @@ final class Called {
     }
 
     /**
-     * The socket is moving to another loop. The caller waits, or says goodbye if this node was stalled for too long.
+     * The socket is moving to another loop. The connecting node sends nothing meanwhile, except a goodbye if this node
+     * stalls for too long.
      */
     record Moving(Handshake handshake, Service service) implements Stage {
         @Override

@@ -113,7 +113,7 @@ public final class ClusterSecret {
                 }
             }
         } catch (FileAlreadyExistsException e) {
-            // Another node was faster.
+            // Another node has created the file first.
         } finally {
             Files.delete(whole);
         }
@@ -124,7 +124,7 @@ public final class ClusterSecret {
         return length;
     }
 
-    /** A key of 32 bytes for one purpose, which reveals neither the secret nor the key for another. */
+    /** Derives a key of 32 bytes for one purpose. It reveals neither the secret nor the key for any other purpose. */
     public byte[] derive(String purpose) {
         return proof(plain, ("JumpMQ key for " + purpose).getBytes(StandardCharsets.UTF_8));
     }

@@ -19,18 +19,18 @@ enum FrameType {
     PROOF(4),
     /** From the called node: the proof that it knows the secret. */
     WELCOME(5),
-    /** The end of the connection, before or after it is open: code and reason. */
+    /** Closes the connection, during or after the handshake. It contains a code and a reason. */
     GOODBYE(6),
     HEARTBEAT(7),
     // This type and the following ones begin with a lane number of 4 bytes.
     OPEN_LANE(8),
     LANE_OPENED(9),
     MESSAGE(10),
-    /** Number of the extension (2 bytes), content. */
+    /** Contains the extension's number (2 bytes) and its content. */
     EXTENSION(11),
-    /** Number of an extension that this end of the lane does not know. */
+    /** Contains the number of an extension that the sender does not know. */
     UNKNOWN_EXTENSION(12),
-    /** Contains the reason. */
+    /** Closes a lane, and contains the reason. */
     CLOSE_LANE(13);
 
     static final int MIN_OPTIONAL = 128;
@@ -47,7 +47,7 @@ enum FrameType {
         return code;
     }
 
-    /** Whether it is about a lane of an open link. */
+    /** Whether frames of this type belong to a lane of an open link. */
     boolean isOfLane() {
         return code >= OPEN_LANE.code;
     }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 final class Frames {
     static final int LENGTH_BYTES = 4;
 
-    /** Enough for every frame that is not a message. */
+    /** A buffer size that is enough for every frame that is not a message. */
     private static final int EXPECTED_BYTES = 256;
 
     private Frames() {}

@@ -3,7 +3,7 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.node.Incarnation;
 import io.netty.buffer.ByteBuf;
 
-/** One end of a lane. On its loop. */
+/** One end of a lane. Use it only on its loop. */
 public interface Lane {
     /** The size limit of a message. Larger ones must be sent in fragments. */
     int MAX_MESSAGE_BYTES = 1 << 20;

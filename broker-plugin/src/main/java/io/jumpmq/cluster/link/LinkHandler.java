@@ -30,12 +30,12 @@ import org.slf4j.LoggerFactory;
 final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutput {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** What is written is handed to the socket in pieces of at most about this size. */
+    /** Output is passed to the socket in buffers of at most about this size. */
     private static final int BUFFER_BYTES = 64 << 10;
 
     private static final int SMALL_BUFFER_BYTES = 1 << 10;
 
-    /** The time that the goodbye frame gets to leave. */
+    /** How long a closing socket waits for its goodbye frame to be sent. */
     private static final int GOODBYE_MILLIS = 1_000;
 
     /** Creates the machine for a new connection. */
@@ -84,7 +84,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         scheduleTick(ctx);
     }
 
-    /** All connections tick at the same moments, so that an idle node seldom wakes up. */
+    /** Schedules the next tick. All connections tick at the same moments, so that an idle node seldom wakes up. */
     private void scheduleTick(ChannelHandlerContext ctx) {
         long untilNext = LinkMachine.TICK_MILLIS - loop.wallMillis() % LinkMachine.TICK_MILLIS;
         ticking = ctx.executor()
@@ -119,7 +119,10 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         read.release();
     }
 
-    /** A frame that arrives in parts is reassembled, and all others are read in place. */
+    /**
+     * Passes received bytes to the machine. A frame that arrives in parts is reassembled, and all others are read in
+     * place.
+     */
     private void take(LinkMachine its, ByteBuf read) {
         while (read.isReadable() && !isClosing) {
             ByteBuf begun = unread;
@@ -147,7 +150,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
             return;
         }
         if (isFlushingEarly) {
-            defer(its::onWritable); // A new turn would end the one that is half done.
+            defer(its::onWritable); // Calling it now would start a new turn inside the current one.
         } else {
             tell(LinkMachine::onWritable);
         }
@@ -186,7 +189,10 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         }
     }
 
-    /** See {@link Links#keepAlive}. On the given loop. */
+    /**
+     * Sends a heartbeat at once if this socket belongs to the given loop: see {@link Links#keepAlive}. Call it on that
+     * loop.
+     */
     void keepAliveIfOn(Loop busy) {
         if (loop == busy && machine != null && machine.sendHeartbeat()) {
             isFlushingEarly = true;
@@ -232,7 +238,9 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         return context;
     }
 
-    /** Hands what was written to the socket. The next buffer begins as large as this one became, or half of what was expected. */
+    /**
+     * Passes the output buffer to the socket. The next buffer starts at this one's size, but shrinks by at most half.
+     */
     private void handOver() {
         ByteBuf full = written;
         if (full != null) {
@@ -299,7 +307,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         loop = target;
         if (context()
                 .channel()
-                .isActive()) { // Otherwise the caller has already gone, and nothing would stop the ticks.
+                .isActive()) { // If the peer has already disconnected, nothing would stop the ticks.
             scheduleTick(context());
             tell(LinkMachine::moved);
         }

@@ -9,7 +9,7 @@ final class LinkLane implements Lane {
     /** The largest frame: type, lane number, extension number and content. */
     static final int MAX_FRAME_BYTES = 1 + 4 + 2 + MAX_MESSAGE_BYTES;
 
-    /** A smaller message is cheaper to copy than to hand to the socket separately. */
+    /** A message up to this size is copied into the output buffer, which is cheaper than a separate write. */
     private static final int MAX_COPIED_BYTES = 4 << 10;
 
     private final OpenLink link;
@@ -87,7 +87,7 @@ final class LinkLane implements Lane {
         }
     }
 
-    /** The peer or the connection has closed the lane. */
+    /** Ends the lane and tells its handler, because the peer has closed it or the connection is lost. */
     void over(String reason) {
         if (!isOver) {
             isOver = true;

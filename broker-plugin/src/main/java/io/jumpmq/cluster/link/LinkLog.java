@@ -20,7 +20,7 @@ final class LinkLog {
 
     private final Map<Trouble, Long> told = new LinkedHashMap<>();
 
-    /** A connection could not be opened, or was closed for a reason that an operator can fix. */
+    /** Logs that a connection could not be opened, or was closed for a reason that an operator can fix. */
     void trouble(String where, LinkException reason, boolean isPeers, long nowMillis) {
         if (isNews(where, reason, nowMillis)) {
             LOG.warn("{} {}: {}", isPeers ? "Refused by" : "No link with", where, reason.reason());
@@ -51,7 +51,7 @@ final class LinkLog {
         LOG.info("No longer linked with node {}: {}", peer, reason);
     }
 
-    /** The connection to this peer works again, so its next problem is logged at once. */
+    /** Forgets the problems of a connection that works again, so that its next problem is logged at once. */
     synchronized void well(String where) {
         told.keySet().removeIf(trouble -> trouble.where.equals(where));
     }

@@ -91,14 +91,14 @@ final class LinkMachine {
         }
     }
 
-    /** The socket is on the loop now that {@link LinkOutput#moveTo} has named. */
+    /** Continues the handshake once the socket is on the loop that {@link LinkOutput#moveTo} has selected. */
     void moved() {
         if (!isOver && stage instanceof Called.Moving moving) {
             stage = moving.goOn();
         }
     }
 
-    /** Time has passed, about {@value #TICK_MILLIS} ms. */
+    /** Sends a heartbeat and checks the timeouts. It is called about every {@value #TICK_MILLIS} ms. */
     void onTick(long nowMillis) {
         heardMillis += Math.max(
                 0,
@@ -129,7 +129,7 @@ final class LinkMachine {
         return false;
     }
 
-    /** More may be written again. */
+    /** Tells the lanes that the socket is writable again. */
     void onWritable() {
         if (stage instanceof OpenLink open) {
             open.onWritable();

@@ -4,8 +4,8 @@ import io.jumpmq.cluster.link.Links.Service;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The effects of one connection between nodes. The socket's handler implements it in production, and a simulation in
- * tests.
+ * The I/O of one connection between nodes, as its {@link LinkMachine} requests it. The socket's handler implements it
+ * in production, and a simulation in tests.
  */
 interface LinkOutput {
     /** Returns a buffer with space for at least this many bytes, which are sent when the loop's turn ends. */
@@ -21,10 +21,10 @@ interface LinkOutput {
     /** Moves the socket to the loop for this service and index. {@link LinkMachine#moved} is then called there. */
     void moveTo(Service service, int loop) throws LinkException;
 
-    /** What is written and read from now on goes through TLS. */
+    /** Starts TLS for everything that is written and read from now on. */
     void secure();
 
-    /** The peer has proven its identity. This refuses it if another live process has the same one. */
+    /** Admits a peer that has proven its identity, or refuses it if another live process has the same one. */
     void admit(NodeIdentity peer) throws LinkException;
 
     /** The link is open. */
@@ -33,13 +33,16 @@ interface LinkOutput {
     /** Returns the handler for a lane that the peer opens. */
     LaneHandler accept(NodeIdentity peer);
 
-    /** A lane that this end has opened has closed. If it has not succeeded, the next attempt is delayed. */
+    /**
+     * Reports that a lane that this end opened has closed. Unless it succeeded, the next attempt to open one is
+     * delayed.
+     */
     void laneOver(boolean hasSucceeded);
 
-    /** A frame or extension has arrived that only later versions know. */
+    /** Counts a frame or extension that was ignored because only later versions know it. */
     void ignored();
 
-    /** Runs something after the current call. */
+    /** Runs an action after the current call has returned. */
     void defer(Runnable action);
 
     long nowMillis();
@@ -47,6 +50,6 @@ interface LinkOutput {
     /** A handler has thrown, which has closed its lane. */
     void laneFailed(NodeIdentity peer, RuntimeException failure);
 
-    /** Closes the socket when all that was written has left. */
+    /** Closes the socket once all output has been sent. */
     void close(LinkException reason, boolean isPeers);
 }

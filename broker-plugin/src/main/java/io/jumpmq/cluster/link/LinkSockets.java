@@ -9,7 +9,10 @@ import io.netty.channel.ServerChannel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The broker's loops as links need them: each connection belongs to one of them, so that lanes need no other thread. */
+/**
+ * Gives links access to the broker's event loops. Each connection belongs to one of them, so that lanes need no other
+ * thread.
+ */
 public interface LinkSockets {
     /** The loops of client connections and queues. */
     List<Loop> loops();
