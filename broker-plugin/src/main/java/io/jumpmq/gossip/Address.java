@@ -1,6 +1,6 @@
 package io.jumpmq.gossip;
 
-/** Where a member receives datagrams. The core only compares addresses; the caller resolves the host. */
+/** Where a member receives datagrams. This package only compares addresses; the caller resolves the host. */
 public record Address(String host, int port) {
     static final int MAX_HOST_BYTES = 255;
     static final int MAX_PORT = 65_535;

@@ -65,7 +65,7 @@ public final class EveryTopic extends Topic {
         final long id;
         final TreeMap<Long, Item> items = new TreeMap<>();
 
-        /** All items up to this one are delivered or skipped. */
+        /** The stream's head: all items up to this sequence number are delivered or skipped. */
         long head;
 
         boolean isDelivering;
@@ -74,8 +74,8 @@ public final class EveryTopic extends Topic {
         long peerHead;
 
         /**
-         * No further pull is sent before this time. Waiting for a whole round trip would avoid few duplicates, and
-         * would be slow under heavy loss.
+         * No further pull is sent before this time. The pause is short, because waiting for a whole round trip would
+         * avoid few duplicates and be slow under heavy loss.
          */
         long pullingUntilMillis;
 
@@ -90,7 +90,10 @@ public final class EveryTopic extends Topic {
     private final ArrayDeque<Item> retained = new ArrayDeque<>();
     private final ArrayDeque<Item> unpushed = new ArrayDeque<>();
 
-    /** Streams whose pulls are repeated with each comparison, in case they were lost. */
+    /**
+     * The streams that are behind a peer. Their pulls are repeated with each checksum comparison, in case they were
+     * lost.
+     */
     private final Set<Source> behind = new LinkedHashSet<>();
 
     private @Nullable Source newest;
@@ -248,7 +251,7 @@ public final class EveryTopic extends Topic {
         }
     }
 
-    /** Asks for each run of missing items up to a peer's head. */
+    /** Requests each range of missing items up to a peer's head. */
     private void pull(Source source, Member peer, long nowMillis) {
         if (nowMillis < source.pullingUntilMillis) {
             return;

@@ -17,7 +17,7 @@ final class FailureDetector {
 
     private static final int SLACK_MILLIS = 100;
 
-    /** The low bits of the time, which a ping carries as its timestamp. */
+    /** Selects the low bits of the time, which a ping carries as its timestamp. */
     private static final int STAMP_MASK = (1 << 21) - 1;
 
     private static final class Probe {
@@ -141,7 +141,10 @@ final class FailureDetector {
         }
     }
 
-    /** In the second half of a suspicion this member asks the suspect itself, in case it has missed the refutation. */
+    /**
+     * Declares members down whose suspicion has timed out. In the second half of a suspicion it also asks the suspect
+     * directly, in case this member has missed the refutation.
+     */
     private void checkSuspects(long nowMillis) {
         checkMillis = nowMillis + periodMillis / STEPS_PER_PERIOD;
         long timeout = context.settings().suspicionMillis(table.all().size(), periodMillis);
@@ -168,7 +171,9 @@ final class FailureDetector {
         return new FrameWriter(type).int64(id).frame();
     }
 
-    /** Relays keep no state: each frame names the member at the far end. */
+    /**
+     * Handles a frame of a direct or relayed probe. Relays keep no state: each frame names the member at the far end.
+     */
     void receive(FrameType type, FrameReader in, Peer from, long senderId, long nowMillis) {
         switch (type) {
             case PING ->

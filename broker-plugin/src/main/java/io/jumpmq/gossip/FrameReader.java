@@ -89,7 +89,7 @@ final class FrameReader {
         return text;
     }
 
-    /** A frame's body, which follows its length. */
+    /** Reads a frame's length, and returns a reader for its body. */
     FrameReader body() {
         int start = skip(number(Gossip.MAX_DATAGRAM_BYTES));
         return new FrameReader(bytes, start, position);

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * is even. It also ignores extra bytes at the end of a body, so later versions can add fields.
  */
 enum FrameType {
-    /** A timestamp to echo. */
+    /** A probe, with a timestamp to echo. */
     PING,
-    /** The echoed timestamp. */
+    /** The answer to a probe, with the echoed timestamp. */
     ACK,
     /** Asks a relay to probe a member. The body names that member. */
     PING_REQ,
@@ -21,7 +21,7 @@ enum FrameType {
     /** The relay's answer to the member that asked. The body names the probed member. */
     INDIRECT_ACK,
 
-    /** The sender's record; the receiver answers with its own. */
+    /** Announces the sender's member record; the receiver answers with its own. */
     JOIN,
     /** A member's record, to be passed on. */
     MEMBER,
@@ -30,7 +30,7 @@ enum FrameType {
     /** A member's record that is sent by repair, and is not passed on. */
     REPAIRED_MEMBER,
 
-    /** The type that the receiver does not know. */
+    /** Reports a frame type that the sender does not know. */
     UNSUPPORTED,
 
     // The bodies of the following types begin with the number of a topic.
@@ -47,7 +47,7 @@ enum FrameType {
     ITEM,
     /** As {@link #ITEM}, but sent in answer to a pull. */
     PULLED_ITEM,
-    /** A stream and its highest contiguous sequence. */
+    /** A stream and its head: the sequence number up to which the sender has all items. */
     HEAD,
     /** Requests missing items: a stream, the first missing sequence and how many follow. */
     PULL,

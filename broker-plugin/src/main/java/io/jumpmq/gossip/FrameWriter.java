@@ -74,7 +74,7 @@ final class FrameWriter {
         }
     }
 
-    @SuppressWarnings("EnumOrdinal") // See FrameType.
+    @SuppressWarnings("EnumOrdinal") // The ordinal is the type's number on the wire.
     byte[] frame() {
         byte[] frame = new byte[(length > 0x7F ? 3 : 2) + length];
         int start = putNumber(frame, putNumber(frame, 0, type.ordinal()), length);

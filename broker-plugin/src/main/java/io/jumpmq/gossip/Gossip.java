@@ -9,16 +9,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's side of the protocol: datagrams and the time go in, calls on {@link GossipOutput} and on the topics'
- * handlers come out. Times are non-negative milliseconds that never go back. Not thread-safe.
+ * One member's state machine of the gossip protocol. It receives datagrams and the time, and calls {@link GossipOutput}
+ * and the topics' handlers. Times are non-negative milliseconds that never go back. Not thread-safe.
  */
 public final class Gossip {
-    /** Fits the smallest MTU of IPv6, even in a tunnel. */
+    /** The size limit of a datagram. It fits the smallest MTU of IPv6, even in a tunnel. */
     public static final int MAX_DATAGRAM_BYTES = 1_200;
 
     public static final int MAX_PAYLOAD_BYTES = 1_024;
 
-    /** Further members are ignored. */
+    /** Members beyond this number are ignored. */
     public static final int MAX_MEMBERS = 10_000;
 
     /** Topics are numbered from 1 to this. */

@@ -21,7 +21,7 @@ public record GossipSettings(
     /** For regions with round trips of up to 300 ms. */
     public static final GossipSettings WAN = new GossipSettings(1_000, 300, 3, 100, 200, 500_000);
 
-    /** A lower ceiling would not allow even one round of pushes. */
+    /** The lowest bandwidth ceiling, which allows one round of pushes. */
     private static final int MIN_BYTES_PER_SECOND = 10_000;
 
     private static final int SUSPICION_PERIODS = 4;
@@ -48,8 +48,8 @@ public record GossipSettings(
     }
 
     /**
-     * How often each member sends a member state or a {@link LatestTopic} item. Rounding the logarithm down would lose
-     * some of them at 14 members.
+     * How many times each member sends a member state or a {@link LatestTopic} item. The logarithm is rounded up;
+     * rounded down, some updates would be lost at 14 members.
      */
     static int transmissions(int members) {
         return 4 * (int) Math.ceil(Math.log10(members + 1.0));

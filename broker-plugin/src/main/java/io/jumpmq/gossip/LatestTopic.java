@@ -26,7 +26,7 @@ public final class LatestTopic extends Topic {
 
     private record Key(long origin, int key) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    @SuppressWarnings("ArrayRecordComponent") // The records are never compared.
     private record Item(Key key, long generation, long version, byte[] payload) {}
 
     private final Handler handler;

@@ -10,7 +10,7 @@ package io.jumpmq.gossip;
  * @param region members of one region are close to each other; at most {@value #MAX_REGION_BYTES} bytes
  * @param metadata defined by the caller, and constant within a generation; at most {@value #MAX_METADATA_BYTES} bytes
  */
-@SuppressWarnings("EnumOrdinal") // See State.
+@SuppressWarnings("EnumOrdinal") // The state's ordinal is sent over the network.
 public record Member(
         long id, long generation, long incarnation, State state, Address address, String region, String metadata) {
     public static final int MAX_REGION_BYTES = 64;

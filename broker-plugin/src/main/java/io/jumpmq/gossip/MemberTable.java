@@ -9,7 +9,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** All members, this one included, in the order of their ids. An entry costs one reference, and records can be shared. */
+/**
+ * All members, this one included, in the order of their ids. An entry costs one reference, so the tables in one process
+ * can share their records.
+ */
 final class MemberTable {
     /** The number of random draws for each wanted member, after which the table is scanned instead. */
     private static final int DRAWS = 4;
@@ -107,7 +110,10 @@ final class MemberTable {
         return null;
     }
 
-    /** Up to {@code count} distinct other members that are up and eligible, at random; {@code nearCount} of them from this region if it has them. */
+    /**
+     * Picks up to {@code count} distinct other members at random, among those that are up and eligible. If possible,
+     * {@code nearCount} of them are from this member's region.
+     */
     List<Member> pick(int count, int nearCount, Predicate<Member> eligible) {
         List<Member> picked = new ArrayList<>(count);
         if (nearCount > 0) {

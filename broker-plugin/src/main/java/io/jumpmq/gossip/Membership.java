@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * any     → LEFT     the member announces that it stops
  * </pre>
  *
- * <p>Unlike in the paper, DOWN is never passed on: each member times a suspicion by itself. So the two sides of a healed
- * partition cannot declare each other's members down, and those verdicts do not fill the backlog.
+ * <p>Unlike in the paper, DOWN is never passed on: each member times a suspicion by itself. So the two sides of a
+ * healed partition cannot declare each other's members down, and DOWN states do not fill the backlog.
  */
 final class Membership extends Topic {
     /** How long a member stays in the table after it went down or left. */

@@ -13,8 +13,8 @@ final class Outbox {
     private static final int CONTENT_BYTES = Gossip.MAX_DATAGRAM_BYTES - Seal.OVERHEAD_BYTES;
 
     /**
-     * The token bucket holds one in this many parts of a second's allowance, so a burst does not overflow the
-     * receivers' socket buffers.
+     * The token bucket holds a second's allowance divided by this, so that a burst does not overflow the receivers'
+     * socket buffers.
      */
     private static final int BURSTS_PER_SECOND = 4;
 
@@ -28,7 +28,7 @@ final class Outbox {
     private int length;
     private long serial;
 
-    /** In thousandths of a byte; negative after a datagram that exceeded the remaining tokens. */
+    /** The remaining allowance, in thousandths of a byte; negative after a datagram that exceeded it. */
     private long tokens;
 
     private long refilledMillis;

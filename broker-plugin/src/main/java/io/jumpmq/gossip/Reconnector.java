@@ -82,7 +82,10 @@ final class Reconnector {
         }
     }
 
-    /** The announcement also tells the member that it is regarded as down, so that it raises its incarnation. */
+    /**
+     * Announces this member to one that is down, and tells that member that it is regarded as down, so that it raises
+     * its incarnation.
+     */
     static void announce(Context context, Member down) {
         context.outbox().send(new Peer(down.address(), Peer.ANY), down.stateFrame());
         announce(context, down.address());

@@ -66,7 +66,10 @@ final class Repair {
         }
     }
 
-    /** The sender may be the only member with the differing entries, so it is asked at once. */
+    /**
+     * Starts a bucket comparison if the sender's checksum differs. It asks that sender at once, which may be the only
+     * member with the differing entries.
+     */
     void onDigest(Topic topic, FrameReader in, Member sender, long nowMillis) {
         if (in.int32() != topic.checksums().total()) {
             topic.activate(nowMillis);

@@ -5,7 +5,10 @@ import java.util.Map;
 
 /** Detects replayed datagrams by remembering the newest serial numbers of each sender's newest generation. */
 final class ReplayFilter {
-    /** A datagram is also dropped if this many later ones from the same sender have overtaken it. */
+    /**
+     * How many serial numbers are remembered per sender. A datagram is dropped if this many later ones have overtaken
+     * it.
+     */
     private static final int WINDOW = 16;
 
     private static final class Window {
@@ -18,8 +21,8 @@ final class ReplayFilter {
     }
 
     /**
-     * By sender, in the order of last use. Entries outlast the member table, so a forgotten member's datagrams cannot
-     * be replayed.
+     * The remembered serial numbers by sender, in the order of last use. Entries outlast the member table, so a
+     * forgotten member's datagrams cannot be replayed.
      */
     private final Map<Long, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
 

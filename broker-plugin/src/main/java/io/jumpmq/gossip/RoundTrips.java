@@ -11,7 +11,10 @@ import java.util.Map;
 final class RoundTrips {
     private static final int SAMPLES = 64;
 
-    /** A longer round trip indicates a stalled process, and must not slow down failure detection further. */
+    /**
+     * Samples are capped at this time. A longer round trip indicates a stalled process, and must not slow down failure
+     * detection further.
+     */
     private static final int MAX_MILLIS = 1_000;
 
     private static final int SLACK_MILLIS = 50;
@@ -24,7 +27,7 @@ final class RoundTrips {
         Arrays.fill(recent, assumedMillis);
     }
 
-    /** A region's estimate rises at once and falls slowly. */
+    /** Records a round trip. A region's estimate rises at once and falls slowly. */
     void add(String region, int millis) {
         int sample = Math.min(millis, MAX_MILLIS);
         recent[next] = sample;

@@ -26,10 +26,10 @@ public interface Links {
     void serve(Service service, LaneAcceptor acceptor);
 
     /**
-     * Opens a lane to a member. Its events come on {@code loop}; one that cannot be opened is {@linkplain LaneHandler#closed closed} without having
-     * been opened. It is not tried again.
+     * Opens a lane to a member, without retrying. The handler is called on {@code loop}. If the lane cannot be opened,
+     * the handler gets only {@link LaneHandler#closed}.
      *
-     * @param there which of the peer's loops is to have the other end, counted from 0, modulo how many it has
+     * @param there the index of the peer's loop that gets the other end, modulo the peer's number of loops
      */
     void open(NodeId peer, Service service, int there, Loop loop, LaneHandler handler);
 
@@ -40,21 +40,23 @@ public interface Links {
     void open(String host, int port, Loop loop, LaneHandler handler);
 
     /**
-     * Sends a heartbeat on each connection of a loop, and all that its lanes have sent, without waiting for the end of the
-     * turn. On that loop.
+     * Flushes the connections of a loop and sends a heartbeat on each, without waiting for the end of the turn. Call it
+     * on that loop.
      */
     default void keepAlive(Loop loop) {}
 
-    /** How many frames and extensions came that only later versions know. */
+    /** How many received frames and extensions were ignored because only later versions know them. */
     long ignored();
 
     /** The purposes of lanes. Each has connections of its own, so that none delays another. */
     enum Service {
-        /** The engine's messages, and proposals for the log: one connection. */
+        /** Raft messages and catalog proposals, on one connection. */
         CONSENSUS,
-        /** Questions about nodes and joining: small and rare. The only one for nodes that belong to no cluster yet. */
+        /**
+         * Small, rare requests about nodes and joining. It is the only service open to a node that has no cluster yet.
+         */
         MEMBERS,
-        /** Messages of queues: a connection for each pair of loops. */
+        /** Publishes, deliveries and other operations on remote queues, with a connection for each pair of loops. */
         QUEUES,
         /** Records from leaders of queues to their followers: a connection for each pair of loops. */
         REPLICATION,

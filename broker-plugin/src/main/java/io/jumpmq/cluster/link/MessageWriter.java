@@ -18,8 +18,8 @@ public final class MessageWriter {
     static final int KEPT_BODY = -1;
 
     /**
-     * A body that goes to many queues is kept by the reader once its copies exceed this size. A kept body takes memory
-     * until the next message.
+     * Once the consecutive copies of one body exceed this size, the reader keeps the body and it is not sent again.
+     * This is not done at once, because a kept body takes memory until the next message.
      */
     private static final int MAX_COPIES_BYTES = 1 << 20;
 
@@ -60,7 +60,7 @@ public final class MessageWriter {
         }
     }
 
-    /** Releases the last body. */
+    /** Drops the reference to the last body, so that it can be garbage collected. */
     public void endRound() {
         body = null;
     }

@@ -41,10 +41,10 @@ public final class NettyLinks implements Links, AutoCloseable {
     private static final int READS_PER_TURN = 2;
     private static final int MIN_READ_BYTES = 1 << 10;
 
-    /** Several batches, so that few are read in halves. */
+    /** The largest socket read. It holds several batches, so that few are split between two reads. */
     private static final int MAX_READ_BYTES = 256 << 10;
 
-    /** Further connections are refused. */
+    /** Incoming connections beyond this number are refused. */
     private static final int MAX_CONNECTIONS = 10_000;
 
     private record Route(Loop loop, Object peer, Service service, int there) {}
@@ -189,7 +189,10 @@ public final class NettyLinks implements Links, AutoCloseable {
         route.loop.submit(opener -> caller(route, dialer).open(opener), handler);
     }
 
-    /** Call it on the route's loop, which is the only one that adds and removes this entry. */
+    /**
+     * Returns the route's outgoing connection, and creates it if needed. Call it on the route's loop, which is the only
+     * one that adds and removes this entry.
+     */
     private Outgoing caller(Route route, Outgoing.Dialer dialer) {
         return outgoing.computeIfAbsent(
                 route, unused -> new Outgoing(route.loop, dialer, new Backoff(random), () -> outgoing.remove(route)));
@@ -251,8 +254,8 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     /**
-     * Whether other nodes currently refuse this process because another one has its identity. That one may have died
-     * without their noticing.
+     * Whether other nodes currently refuse this process because another one has its identity. The other process may
+     * have died without their noticing.
      */
     public boolean isTakenForCopy() {
         return suspicion.isOpenAt(sockets.loops().get(0).nowMillis());
@@ -288,7 +291,7 @@ public final class NettyLinks implements Links, AutoCloseable {
         open.forEach(LinkHandler::awaitEnd);
     }
 
-    // The methods from here on serve the connections.
+    // The following methods are for LinkHandler.
 
     LinkSockets sockets() {
         return sockets;

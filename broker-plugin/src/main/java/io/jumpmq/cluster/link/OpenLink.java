@@ -94,15 +94,15 @@ final class OpenLink implements Stage {
     }
 
     /**
-     * Whether a message may still be sent. It may not once the peer has read nothing for so long that the limit is
-     * reached.
+     * Whether a message may still be sent. Once the unsent bytes exceed {@link Lane#MAX_UNSENT_BYTES} it stays false,
+     * and the next tick closes the connection.
      */
     boolean hasRoom() {
         isOverfull |= out.unsentBytes() > Lane.MAX_UNSENT_BYTES;
         return !isOverfull;
     }
 
-    /** Removes a closed lane, and reports whether it had succeeded. */
+    /** Removes a closed lane, and reports whether it counts as a success for the reconnect backoff. */
     void forget(LinkLane lane, boolean hasSucceeded) {
         lanes.remove(lane.number());
         if (hasCalled) {

@@ -13,10 +13,10 @@ import java.util.List;
  * @param loop the index of the called node's loop, modulo its number of loops
  */
 record Opening(int oldest, int newest, Service service, int loop, boolean isTls) {
-    /** The only version so far. */
+    /** The only version of the link protocol so far. */
     static final int VERSION = 1;
 
-    /** These first bytes differ from those of other protocols. */
+    /** The first bytes of the frame, which distinguish this protocol from others. */
     private static final int MAGIC = 0x4A4D504C;
 
     private static final List<Service> SERVICES =

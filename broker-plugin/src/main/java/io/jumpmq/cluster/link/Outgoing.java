@@ -16,7 +16,10 @@ final class Outgoing {
         void dial(Outgoing caller);
     }
 
-    /** A route that has had no connection and no caller for this long is forgotten: its peer may have left for good. */
+    /**
+     * This object is discarded when it has had no connection and no request for a lane for this long: its peer may have
+     * left for good.
+     */
     static final long UNUSED_MILLIS = 30_000;
 
     private final Loop loop;
@@ -64,7 +67,7 @@ final class Outgoing {
         return all;
     }
 
-    /** A link to the peer has opened, in either direction and for any service. */
+    /** Dials at once if the peer was unreachable, because another link to it has opened, in either direction. */
     void peerLinked() {
         if (backoff.peerLinked() && link == null) {
             isDialOutdated = isDialing;
@@ -88,7 +91,7 @@ final class Outgoing {
         }
     }
 
-    /** The connection was lost, or could not be opened. */
+    /** Fails the waiting lanes, because the connection was lost or could not be opened. */
     void closed(String reason) {
         if (isDialOutdated) {
             isDialOutdated = false;

@@ -11,7 +11,10 @@ import java.util.function.Function;
 public final class PendingRequests {
     private record Pending<R>(Function<ByteBuf, R> decoder, Consumer<R> onResponse, Consumer<String> onFailure) {}
 
-    /** Not one of Netty's primitive maps: each removal from those scans all consecutive keys after it. */
+    /**
+     * The requests by id. It is not one of Netty's primitive maps, because each removal from those scans all
+     * consecutive keys after it.
+     */
     private final Map<Long, Pending<?>> pending = new HashMap<>();
 
     private long lastId;

@@ -15,7 +15,7 @@ enum Refusal {
     CLONE(6),
     /** A node has called itself. */
     SELF(7),
-    /** Another node answered than the one that was called. */
+    /** The node that answered is not the one that was called. */
     OTHER_NODE(8),
     /** The limit of connections or lanes is exceeded. */
     TOO_MANY(9),

@@ -24,7 +24,7 @@ public final class Wire {
         }
     }
 
-    /** A non-negative int. */
+    /** Reads an int, which must not be negative. */
     public static int readCount(ByteBuf in) {
         int count = in.readInt();
         require(count >= 0, "negative count");

@@ -11,7 +11,10 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The format of each type of field in a control message. A record is its components in order; an enum is its name. */
+/**
+ * The codecs for the fields of control messages between nodes. A record is encoded as its components in order, and an
+ * enum as its name.
+ */
 public final class WireCodecs {
     public static final Codec<byte[]> BYTES = new Codec<>(Wire::writeBytes, Wire::readBytes);
     public static final Codec<String> TEXT = new Codec<>(Wire::writeString, Wire::readString);
@@ -41,7 +44,7 @@ public final class WireCodecs {
                 (out, items) -> Wire.writeList(out, items, item::write), in -> Wire.readList(in, item::read));
     }
 
-    /** A component that is not sent, and has this value when it is read. */
+    /** The codec of a component that is not sent, and has the given value when it is read. */
     public static Codec<@Nullable Object> omitted(@Nullable Object value) {
         return new Codec<>((out, ignored) -> {}, in -> value);
     }

@@ -5,13 +5,13 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Publication;
 
 /**
- * The byte before a published message: 0 if the publisher wants no confirm, else 1 plus the bit length of {@link
- * Publication#unconfirmed}.
+ * Encodes in one byte whether a publisher awaits a confirm: 0 if it does not, else 1 plus the bit length of its number
+ * of {@linkplain Publication#unconfirmed outstanding confirms}. The byte precedes each published message on a lane.
  */
 final class Awaited {
     static final int NOT = 0;
 
-    /** See {@link Publication#retriesRefusal}. */
+    /** The value for a sender that {@linkplain Publication#retriesRefusal retries a refused message}. */
     static final int RETRIES_REFUSAL = 255;
 
     private Awaited() {}
@@ -30,7 +30,7 @@ final class Awaited {
         return new Publication(message, number, unconfirmed(awaited), awaited == RETRIES_REFUSAL, 1, loop, answers);
     }
 
-    /** Rounded down to a power of two. */
+    /** The publisher's number of outstanding confirms, rounded down to a power of two. */
     static int unconfirmed(int awaited) {
         return awaited <= 1 || awaited == RETRIES_REFUSAL ? 0 : 1 << (Math.min(awaited, Integer.SIZE) - 2);
     }

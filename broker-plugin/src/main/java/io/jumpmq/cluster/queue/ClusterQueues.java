@@ -43,8 +43,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues of a cluster. Each has a {@link FailoverQueue} as its port, which this class keeps pointed at the leader that the catalog
- * names: on this node, or behind a lane. It also serves this node's leaders to other nodes.
+ * Connects this node to the queues of its cluster. Sessions use each queue through a {@link FailoverQueue}, which this
+ * class keeps pointed at the leader that the catalog names: on this node, or behind a lane. It also serves this node's
+ * leaders to other nodes.
  */
 public final class ClusterQueues implements QueuePlacement {
     private final Incarnation self;
@@ -65,7 +66,10 @@ public final class ClusterQueues implements QueuePlacement {
     private volatile @Nullable Parts parts;
     private volatile String cutLink = "";
 
-    /** Created in {@link #attach}, because the broker is built after its placement. */
+    /**
+     * The components that need the broker. They are created in {@link #attach}, because the broker is built after this
+     * object.
+     */
     private record Parts(QueueContext node, Replicas replicas, Origins origins, TakeOverLog takeOvers) {}
 
     /** @param formats the message formats that other nodes may send */
@@ -180,7 +184,9 @@ public final class ClusterQueues implements QueuePlacement {
         }
     }
 
-    /** Only the new leader's incarnation logs the change, so replaying the catalog at a start logs nothing. */
+    /**
+     * Logs a change of leader if this incarnation is the new leader, so replaying the catalog at startup logs nothing.
+     */
     private void logTakeOver(QueueRecord queue, NodeId previous) {
         if (queue.leaderNode().equals(self)) {
             parts().takeOvers.add(queue, nameOf(previous), nameOf(self.node()));
@@ -214,7 +220,11 @@ public final class ClusterQueues implements QueuePlacement {
         return new UnreachableQueue(queue.name(), () -> drops.count(reason, queue, 1));
     }
 
-    /** @param before the previous route, if it led to the same replica */
+    /**
+     * Locates a queue's leader, on this node or behind a lane.
+     *
+     * @param before the previous location, if the same replica led
+     */
     private LeaderLocation route(QueueRecord queue, QueueRegistry here, @Nullable LeaderLocation before) {
         QueueSite site = queue.site();
         ReplicaSet set = Objects.requireNonNullElseGet(queue.replicas(), () -> ReplicaSet.implicit(site));
@@ -264,7 +274,7 @@ public final class ClusterQueues implements QueuePlacement {
         return peer == null ? LinkFigures.NONE : peer.linkFigures();
     }
 
-    /** False while a lane to a node's queues is down. Any thread. */
+    /** Whether no lane to a node's queues is down. Any thread may call it. */
     public boolean reaches(NodeId node) {
         LeaderNode peer = peers.get(node);
         return peer == null || peer.isReachable();
@@ -296,14 +306,14 @@ public final class ClusterQueues implements QueuePlacement {
         parts().node.commands().loop().submit(ClusterQueues::forgetDeparted, this);
     }
 
-    /** Routers are not members, so each is forgotten when its last lane closes. */
+    /** Discards the state for each peer that is not a member and has no lane left, such as a router. */
     @Override
     public void forgetDeparted() {
         ClusterRecord cluster = parts().node.commands().catalog().cluster();
         peers.values().removeIf(peer -> cluster.member(peer.node()) == null && peer.isIdle());
     }
 
-    /** The nodes and routers for which it keeps links. */
+    /** The nodes and routers to which this node keeps links. */
     Set<NodeId> peers() {
         return Set.copyOf(peers.keySet());
     }

@@ -5,9 +5,9 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
 
-/** Encodes a delivery without its attempt, which only a delivery that needs a settlement has. */
+/** Encodes a delivery without its attempt number, which the caller writes only if the delivery needs a settlement. */
 final class DeliveryCodec {
-    /** A bit of the delivery count: a bucket follows. Only elastic queues set it. */
+    /** A flag in the encoded delivery count, which says that a bucket number follows. Only elastic queues set it. */
     private static final int HAS_BUCKET = Integer.MIN_VALUE;
 
     private DeliveryCodec() {}

@@ -6,7 +6,10 @@ import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A run-length encoded list of deliveries, each identified as its leader does: by queue, position and attempt. */
+/**
+ * A run-length encoded list of deliveries. Each is identified by its queue, its position and the attempt number that
+ * the leader gave it.
+ */
 final class DeliveryRuns {
     interface Visitor {
         void visit(long queue, long position, int attempt);

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A remote origin's use of one leader, from its resumption until it detaches. The leader records its deliveries. */
+/**
+ * The session of a remote origin with one local leader, from its resumption until it detaches. The leader records the
+ * origin's unsettled deliveries under this object.
+ */
 final class HostedAttachment implements DeliveryHolder {
     final LeaderPort leader;
 
@@ -19,14 +22,17 @@ final class HostedAttachment implements DeliveryHolder {
     boolean hasDeliveries;
     boolean isDetached;
 
-    /** The granted claims that {@linkplain Resumed#holdsBucketOnly only hold a bucket}, and so have no message. */
+    /**
+     * The resumed deliveries whose message the leader lacks, so that they {@linkplain Resumed#holdsBucketOnly only hold
+     * a bucket}.
+     */
     private final List<Delivery> bucketHolds = new ArrayList<>(0);
 
     HostedAttachment(LeaderPort leader) {
         this.leader = leader;
     }
 
-    /** Takes deliveries that were fetched or claimed. */
+    /** Records deliveries from a get or a resumption as held by this origin. */
     void assign(Loop from, List<Delivery> deliveries) {
         if (!deliveries.isEmpty()) {
             hasDeliveries = true;
@@ -37,7 +43,7 @@ final class HostedAttachment implements DeliveryHolder {
         }
     }
 
-    /** Adds its deliveries, if it has had any, to what returns to its leader. */
+    /** Adds this origin's unsettled deliveries, if it has had any, to those that are returned to the leader. */
     void takeBack(Map<LeaderPort, Parting> partings) {
         if (hasDeliveries) {
             hasDeliveries = false;

@@ -24,7 +24,7 @@ final class HostedConsumer implements Subscriber {
 
     private boolean hasLeft;
 
-    /** Null unless it came with a resumption. */
+    /** Identifies this consumer to a later resumption; null unless it came with a resumption. */
     Parting.@Nullable Identity identity;
 
     HostedConsumer(

@@ -42,15 +42,15 @@ final class HostedDeliveries {
     private final Loop loop;
     private final Outbox outbox;
     private final DropCounters drops;
-    /** Stands for the message in a settlement, of which a leader reads only position and attempt. */
+    /** A placeholder for the message in a settlement, of which a leader reads only the position and the attempt. */
     private final Message stub;
 
     private final MessageWriter writer = new MessageWriter();
 
-    /** By their numbers at the origin. */
+    /** The consumers, by their numbers at the origin. */
     private final LongObjectMap<HostedConsumer> consumers = new LongObjectHashMap<>();
 
-    /** By store id. */
+    /** The attachments, by the store id of the leader's replica. */
     private final LongObjectMap<HostedAttachment> attachments = new LongObjectHashMap<>();
 
     /** Leaders to which a delivery was returned because its consumer had already left. */
@@ -85,7 +85,10 @@ final class HostedDeliveries {
         }
     }
 
-    /** A detached origin settles nothing more, because the next leader on this node may reuse the attempts. */
+    /**
+     * Closes a detached origin's resumed consumers and releases its deliveries. It cannot settle them any more, because
+     * the next leader on this node may reuse the attempt numbers.
+     */
     private void release(HostedAttachment attachment) {
         Map<LeaderPort, Parting> partings = new HashMap<>();
         for (HostedConsumer consumer : attachment.resumed) {
@@ -121,7 +124,7 @@ final class HostedDeliveries {
         }
     }
 
-    /** Only operators see the standby state, so polling is enough. */
+    /** Reports which consumers have entered or left standby. Only operators see that state, so polling is enough. */
     private void reportStandbys() {
         isStandbyCheckScheduled = false;
         for (HostedConsumer consumer : consumers.values()) {
@@ -137,8 +140,10 @@ final class HostedDeliveries {
     }
 
     /**
-     * @param suspended what the origin left at this leader when its last lane broke
-     * @param ifClosed receives what the origin has at the leader, if this lane closes before the answer
+     * Passes an origin's resumption to the leader, and sends back the answer.
+     *
+     * @param suspended the consumers and deliveries that the origin left at this leader when its last lane broke
+     * @param ifClosed receives the origin's consumers and deliveries, if this lane closes before the answer
      */
     void resume(
             ResumptionCodec.Received received,
@@ -288,7 +293,7 @@ final class HostedDeliveries {
                 partings.computeIfAbsent(queue, Parting::new).deliveries.add(delivery);
     }
 
-    /** Answers only after the leader has also requeued the deliveries that were in flight. */
+    /** Answers a request to close consumers, once the leader has also requeued the deliveries that were in flight. */
     private void answerClosed(LeaderPort queue, long requestId) {
         if (late.remove(queue)) {
             queue.close(loop, List.of(), List.of(), ConsumerExit.LEFT, closed -> answerClosed(queue, requestId));
@@ -297,7 +302,7 @@ final class HostedDeliveries {
         }
     }
 
-    /** A delivery arrives after its consumer has left. */
+    /** Releases a delivery that arrives after its consumer has left, or counts it as dropped in auto-ack mode. */
     void returnLate(LeaderPort queue, Delivery delivery, boolean noAck) {
         if (noAck) {
             drops.count(DropReason.CONSUMER_GONE, queue, 1);
@@ -349,7 +354,7 @@ final class HostedDeliveries {
         DeliveryCodec.write(out, delivery, writer);
     }
 
-    /** Reads the deliveries that an order names. */
+    /** Reads the list of deliveries in a request. */
     private void read(ByteBuf in, BiConsumer<LeaderPort, Delivery> visitor) {
         DeliveryRuns.read(
                 in,
@@ -380,7 +385,7 @@ final class HostedDeliveries {
         byLeader.forEach((queue, settled) -> queue.settle(loop, how, settled.deliveries));
     }
 
-    /** The lane has closed. Returns its consumers and unsettled deliveries, by leader. */
+    /** Removes and returns all consumers and unsettled deliveries, grouped by leader, because the lane has closed. */
     Collection<Parting> takeBack() {
         isOver = true;
         Map<LeaderPort, Parting> partings = new LinkedHashMap<>();

@@ -20,7 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Passes a remote origin's publishes to this node's leaders, and reports their outcomes at the end of each round. */
+/**
+ * Passes a remote origin's publishes to this node's leaders, and reports their outcomes in batches, at the {@linkplain
+ * Loop#atRoundEnd end of each round} of the event loop.
+ */
 final class HostedPublishes {
 
     private final Broker broker;
@@ -31,7 +34,7 @@ final class HostedPublishes {
     private final RouteCheck routes;
     private final Signal.Watch alarmWatch;
 
-    /** By the store ids of the attached queues. */
+    /** The outcomes to report, by the store id of each attached queue. */
     private final LongObjectMap<OutcomeRun> outcomes = new LongObjectHashMap<>();
 
     private final List<OutcomeRun> unflushed = new ArrayList<>();
@@ -62,7 +65,11 @@ final class HostedPublishes {
         }
     }
 
-    /** @param origin the one that has resumed over this lane */
+    /**
+     * Reads a publish and passes it to the leader.
+     *
+     * @param origin the id of the origin that has resumed over this lane
+     */
     void enqueue(long id, LeaderPort leader, long origin, ByteBuf in) {
         OutcomeRun answers = Objects.requireNonNull(outcomes.get(id), "a publish without a resumption");
         int start = in.readerIndex();
@@ -70,7 +77,8 @@ final class HostedPublishes {
         receivedNumber++;
         receivedBytes += in.readerIndex() - start;
         outbox.wake();
-        // Only the leader knows whether an earlier attempt arrived; if so, a refusal would put a copy in another queue.
+        // A publish with an outdated route is marked as stale, and not refused here. Only the leader knows whether an
+        // earlier attempt arrived; if so, a refusal would put a copy in another queue.
         leader.publish(loop, routes.refuses(id, leader, publish.publication()) ? publish.asStale() : publish);
     }
 
@@ -82,7 +90,7 @@ final class HostedPublishes {
         outbox.wake();
     }
 
-    /** Reads a message that is not published. */
+    /** Reads a message that is not a publish: a direct reply or an annotation. */
     Message read(ByteBuf in) {
         int start = in.readerIndex();
         Message message = reader.read(in);
@@ -97,7 +105,10 @@ final class HostedPublishes {
         outbox.answer(in.readLong(), new QueueReply.Answered<>(isAwaited), ByteBuf::writeBoolean);
     }
 
-    /** Called at the end of each round. */
+    /**
+     * Writes the pending outcomes, the count of received publishes and any change of alarm. It is called at the end of
+     * each round.
+     */
     void writeAnswers() {
         unflushed.forEach(OutcomeRun::flush);
         unflushed.clear();
@@ -109,7 +120,7 @@ final class HostedPublishes {
         reportAlarm(congestion.isAlarm() ? congestion.reason() + " on node " + node : "");
     }
 
-    /** The lane has opened. */
+    /** Starts to watch this node's alarms, once the lane has opened. */
     void start() {
         alarmWatch.start();
     }

@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loop's lane to another node, which it reopens after a loss. Work waits for the first lane, and for one to a node
- * that has returned. At other times without a lane it fails at once.
+ * One loop's lane to the queues of another node, which is reopened after a loss. Operations wait while the first lane
+ * opens, or one to a node that has come back. At other times they fail at once if there is no lane.
  */
 final class LeaderLink {
     /** How long work waits for a lane to open. */
@@ -24,7 +24,7 @@ final class LeaderLink {
     private volatile Map<Long, QueueLag> lags = Map.of();
     private volatile QueueLag unreceived = QueueLag.NONE;
 
-    // Reported over the current lane, and reset when it closes.
+    // The alarm that the node has reported over the current lane. It is reset when the lane closes.
     private volatile String alarm = "";
 
     LeaderLink(LeaderNode peer, Links links, Loop loop) {
@@ -41,10 +41,10 @@ final class LeaderLink {
         return loop;
     }
 
-    /** Null if the node is unreachable. */
+    /** The lane, which may still be opening; null if the node is unreachable. */
     @Nullable OriginLane lane() {
         if (!hasTried && peer.isUsed()) {
-            connect(); // A client may know of the first queue before this loop has connected.
+            connect(); // A client may use the node's first queue before this loop has connected.
         }
         return lane;
     }
@@ -73,7 +73,7 @@ final class LeaderLink {
         links.open(peer.node(), Links.Service.QUEUES, loop.index(), loop, next);
     }
 
-    /** Lets work wait in a lane that is not open yet. */
+    /** Lets operations be queued in a lane that is not open yet, up to a timeout. */
     void awaitOpening(OriginLane pending) {
         if (lane == null && !pending.isGivenUp()) {
             lane = pending;
@@ -89,7 +89,10 @@ final class LeaderLink {
         }
     }
 
-    /** Returns false for a lane that opened after its timeout, since its work has failed. */
+    /**
+     * Starts to use a lane that has opened. Returns false if it opened after its timeout, since its operations have
+     * failed.
+     */
     boolean opened(OriginLane which) {
         if (which.isGivenUp()) {
             return false;
@@ -116,7 +119,7 @@ final class LeaderLink {
                 Math.max(WatchedFigures.INTERVAL_MILLIS, peer.queues().size()));
     }
 
-    /** The lag of each queue. Any thread may call it. */
+    /** The unanswered publishes to each queue, by store id. Any thread may call it. */
     Map<Long, QueueLag> lags() {
         return lags;
     }
@@ -136,7 +139,7 @@ final class LeaderLink {
         peer.alarmChanged();
     }
 
-    /** A lane has closed, or failed to open. */
+    /** Handles a lane that has closed or failed to open, and reconnects if a queue needs one. */
     void lost() {
         boolean wasOpen = lane != null && lane.isOpen();
         lane = null;

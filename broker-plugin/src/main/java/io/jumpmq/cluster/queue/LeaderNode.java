@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Another node that leads queues, with one link for each local loop. Any thread. */
+/** Another node that leads queues, with one link for each local loop. Thread-safe. */
 final class LeaderNode {
     private final NodeId node;
     private final Incarnation self;
@@ -33,7 +33,7 @@ final class LeaderNode {
     /** The queues that it leads, by store id. */
     private final Map<Long, RemoteQueue> queues = new ConcurrentHashMap<>();
 
-    /** The queues of which it has the leader or another replica, by their ids in the catalog. */
+    /** The queues that have a replica on that node, leader or follower, by their ids in the catalog. */
     private final Map<Long, FailoverQueue> replicas = new ConcurrentHashMap<>();
 
     /** The tags of local consumers, by consumer number. */
@@ -91,14 +91,17 @@ final class LeaderNode {
         return formats;
     }
 
-    /** Adds a queue, and has all loops connect. */
+    /** Adds a queue that the node leads, and makes all loops connect. */
     void add(RemoteQueue queue) {
         queues.put(queue.id(), queue);
         queueChanges.incrementAndGet();
         connectAll();
     }
 
-    /** The node has a replica of a queue. Lanes open before it leads, so that a failover need not wait for them. */
+    /**
+     * Records that the node has a replica of a queue, and makes all loops connect, so that a failover need not wait for
+     * lanes.
+     */
     void addReplica(long id, FailoverQueue queue) {
         if (replicas.put(id, queue) == null) {
             connectAll();
@@ -117,12 +120,12 @@ final class LeaderNode {
         return lanes.incrementAndGet();
     }
 
-    /** A loop's lane has closed, and no queue needs another. */
+    /** Reports that a loop's lane has closed and no queue needs another. */
     void linkIdle() {
         onLinkIdle.run();
     }
 
-    /** Whether it has neither a queue nor a lane. */
+    /** Whether the node has no replica of any queue, and no lane to it is open. */
     boolean isIdle() {
         return !isUsed() && links.stream().allMatch(LeaderLink::isIdle);
     }
@@ -135,7 +138,10 @@ final class LeaderNode {
         replicas.values().forEach(queue -> queue.laneLost(loop, node));
     }
 
-    /** Ignored until this node's catalog names that leader; the leader repeats its request. */
+    /**
+     * Passes a leader's request for a resumption to its queue. The request is ignored until this node's catalog names
+     * that leader, which repeats it.
+     */
     void resumptionRequested(Loop loop, long id) {
         RemoteQueue leader = queues.get(id);
         FailoverQueue queue = leader == null ? null : replicas.get(leader.catalogId());
@@ -156,7 +162,7 @@ final class LeaderNode {
         return queues.values();
     }
 
-    /** Rises after each change of {@link #queues}. */
+    /** A counter that rises after each change of {@link #queues}. */
     long queueChanges() {
         return queueChanges.get();
     }
@@ -185,12 +191,12 @@ final class LeaderNode {
         dropped.increment();
     }
 
-    /** Whether every loop can send to its queues. */
+    /** Whether every loop can send to the node's queues. */
     boolean isReachable() {
         return links.stream().noneMatch(LeaderLink::isDown);
     }
 
-    /** Whether it has a replica of any queue. */
+    /** Whether the node has a replica of any queue. */
     boolean isUsed() {
         return !queues.isEmpty() || !replicas.isEmpty();
     }
@@ -246,7 +252,7 @@ final class LeaderNode {
         }
     }
 
-    /** The node's alarm, or that of this router; empty if there is none. */
+    /** The remote node's alarm or, on a router, the reason why it cannot forward; empty if there is neither. */
     String alarm() {
         String reported = alarm;
         return reported.isEmpty() ? backpressure.forwarding().reason() : reported;

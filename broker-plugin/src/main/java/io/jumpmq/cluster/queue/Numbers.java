@@ -9,12 +9,13 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 
 /**
- * The wire codes of an enum. Codes never change; a new value is appended.
+ * The wire codes of an enum, and the constants of the protocol between origins and leaders. Codes never change; a new
+ * value is appended.
  *
  * @param values in the order of their codes, from 0
  */
 record Numbers<E extends Enum<E>>(List<E> values) {
-    /** An extension from the leader, for operators only: up to which number publishes have arrived, and how many bytes. */
+    /** A lane extension from the leader's node, with the number and size of the publishes that have arrived. */
     static final int RECEIVED = 0;
 
     /** An extension that each end sends first on a lane: its {@link #PROTOCOL} version. Number 2 is retired. */
@@ -26,7 +27,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** The version of release 0.2.0, the oldest that can connect. */
     static final int OLDEST_PROTOCOL = 4;
 
-    /** Version 5 adds the settlements for a worker's death. */
+    /** The current protocol version. Version 5 adds the settlements that report a consumer's death. */
     static final int PROTOCOL = 5;
 
     // The first byte of an answer.

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster.queue;
 
-/** The kinds of record from an origin to a leader's node. Each record names a queue. */
+/** The types of request that an origin sends to a leader's node. Each request names a queue. */
 enum Order {
     /** Stands for the codes that are no longer in use. */
     RETIRED,
@@ -21,7 +21,9 @@ enum Order {
     IS_AWAITED,
     /** Asks for a queue's statistics once. Only release 0.2.0 sends it, on a lane that has just opened. */
     FIGURES,
-    /** As {@link #CLOSE}, for consumers that their node has cut off. */
+    /**
+     * Like {@link #CLOSE}, for consumers that the broker has disconnected, as when a link breaks or a node shuts down.
+     */
     INTERRUPT,
     DELETE,
     /** Binds the lane to the queue's current leader, until {@link #DETACH}. */
@@ -33,6 +35,6 @@ enum Order {
     UNWATCH,
     AWAIT_CAPACITY,
     SET_PREFETCH,
-    /** A publish with its origin's number, answered by {@link Report#OUTCOMES}. */
+    /** A publish with its sequence number at the origin, answered by {@link Report#OUTCOMES}. */
     ENQUEUE
 }

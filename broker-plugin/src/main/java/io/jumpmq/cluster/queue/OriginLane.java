@@ -58,7 +58,7 @@ final class OriginLane implements LaneHandler {
 
     private final LeaderLink link;
 
-    /** Rises with each lane of the link. */
+    /** This lane's sequence number, which is higher than those of the link's earlier lanes. */
     private final long number;
 
     private final LeaderNode peer;
@@ -74,7 +74,7 @@ final class OriginLane implements LaneHandler {
     private Set<RemoteQueue> watched = Set.of();
     private long watchedChanges;
 
-    /** False while no ledger can have an unanswered publish. */
+    /** Whether there may be unanswered publishes; if not, {@link #lags} need not look for them. */
     private boolean mayLag;
 
     private boolean isOpen;
@@ -100,14 +100,17 @@ final class OriginLane implements LaneHandler {
         return isGivenUp;
     }
 
-    // Orders to the leader's node.
+    // Requests to the leader's node.
 
     private ByteBuf begin(Order order, long queue) {
         writeAcknowledged(); // Earlier acknowledgements are written first, which keeps the order of the calls.
         return outbox.begin(order, queue);
     }
 
-    /** Ends an order with the id of its response. The response starts with whether the queue was reachable. */
+    /**
+     * Ends a request with the id that its response will carry. The response starts with whether the queue was
+     * reachable.
+     */
     private <R> void endRequest(ByteBuf order, Receiver<QueueReply<R>> answer, Function<ByteBuf, R> decoder) {
         order.writeLong(requests.<QueueReply<R>>add(
                 in -> switch (in.readByte()) {
@@ -136,7 +139,11 @@ final class OriginLane implements LaneHandler {
         tell(Order.DETACH, queue);
     }
 
-    /** @param outlivesLane whether the leader is to wait for another resumption if this lane breaks */
+    /**
+     * Sends a resumption to a queue's leader.
+     *
+     * @param outlivesLane whether the leader must wait for another resumption if this lane breaks
+     */
     void resume(long queue, Resumption resumption, boolean outlivesLane, Receiver<QueueReply<Resumed>> answer) {
         List<Long> numbers = new ArrayList<>();
         for (Resumption.Consumer resumed : resumption.consumers()) {
@@ -286,7 +293,7 @@ final class OriginLane implements LaneHandler {
         outbox.end();
     }
 
-    /** The nearest settlement that the leader's version knows. */
+    /** Replaces a kind of settlement that the leader's version does not know with the nearest one that it does. */
     private Settlement forPeer(Settlement how) {
         return switch (how) {
             case ABANDON, SUSPECT, PRIME_SUSPECT -> peerVersion >= 5 ? how : Settlement.REQUEUE;
@@ -328,7 +335,10 @@ final class OriginLane implements LaneHandler {
         peer.forget(consumer);
     }
 
-    /** The leader has taken back the deliveries of an origin that has detached. */
+    /**
+     * Whether settlements may be sent to a queue. They may not after a detach, when the leader has requeued the
+     * deliveries.
+     */
     private boolean maySettle(long queue) {
         return ledgers.containsKey(queue);
     }
@@ -360,7 +370,7 @@ final class OriginLane implements LaneHandler {
     public void opened(Lane lane) {
         if (link.opened(this)) {
             isOpen = true;
-            // This precedes all orders, since a leader of release 0.2.0 chooses its encodings by it.
+            // This precedes all requests, since a leader of release 0.2.0 chooses its encodings by it.
             lane.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
             outbox.open(lane);
         } else {

@@ -10,17 +10,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes the records of the protocol between a queue's node and the nodes that use the queue. */
 final class Outbox extends BatchWriter {
-    /** The buffer of the unfinished order, or null. */
+    /** The buffer of the request that is being written, or null. */
     private @Nullable ByteBuf order;
 
     private int orderStart;
 
-    /** @param last writes what was collected during a round, when the round ends */
+    /**
+     * Creates an outbox.
+     *
+     * @param last writes the records that were collected during a round of the loop, when the round ends
+     */
     Outbox(Loop loop, Runnable last) {
         super(loop, last);
     }
 
-    /** Begins a record for a queue's node. It starts with its length, so that the receiver can defer it. */
+    /** Begins a request to a leader's node. It starts with its length, so that the receiver can defer it. */
     ByteBuf begin(Order kind, long queue) {
         ByteBuf out = begin();
         order = out;
@@ -30,7 +34,7 @@ final class Outbox extends BatchWriter {
         return out.writeLong(queue);
     }
 
-    /** Begins a record for a node that uses queues of this one. */
+    /** Begins a report to an origin. */
     ByteBuf begin(Report report, long subject) {
         ByteBuf out = begin();
         Numbers.REPORTS.write(out, report);

@@ -7,7 +7,10 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the publishes of one attachment, with one {@link Report#OUTCOMES} for consecutive equal outcomes. */
+/**
+ * Sends an origin the outcomes of its publishes to one queue. Consecutive publishes with the same outcome, a
+ * <i>run</i>, share one {@link Report#OUTCOMES}.
+ */
 final class OutcomeRun implements Publication.Settlement {
     private final long queue;
     private final Outbox outbox;
@@ -50,12 +53,19 @@ final class OutcomeRun implements Publication.Settlement {
         isClosed = true;
     }
 
-    /** The origin learns of a deletion from its own catalog. */
+    /**
+     * Writes an outcome. A deleted queue is reported as unreachable, because the origin learns of the deletion from its
+     * own catalog.
+     */
     private static void write(ByteBuf out, PublishOutcome outcome) {
         Numbers.PUBLISH_OUTCOMES.write(out, outcome == PublishOutcome.DELETED ? PublishOutcome.UNREACHABLE : outcome);
     }
 
-    /** @param ledger null if the origin has detached */
+    /**
+     * Reads a run, and answers each of its publishes.
+     *
+     * @param ledger null if the origin has detached
+     */
     static void read(ByteBuf in, @Nullable PublishLedger ledger) {
         long first = in.readLong();
         int count = in.readInt();

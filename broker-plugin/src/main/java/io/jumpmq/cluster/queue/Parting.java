@@ -15,9 +15,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Consumers of another node that leave one leader, and the deliveries that return to it. */
+/** The consumers of a remote origin that leave one leader, with the unsettled deliveries to return to that leader. */
 final class Parting {
-    /** Identifies a resumed consumer whose origin never got the answer, and so does not know its number. */
+    /**
+     * Identifies a resumed consumer when its origin never got the answer to the resumption, and so does not know its
+     * number.
+     */
     record Identity(Subscription terms, long subscribedMillis) {}
 
     final LeaderPort leader;
@@ -30,7 +33,7 @@ final class Parting {
 
     final List<Delivery> deliveries = new ArrayList<>();
 
-    /** The deliveries that the leader has recorded under this holder return too. */
+    /** If it is set, the deliveries that the leader has recorded under this holder are returned too. */
     @Nullable DeliveryHolder holder;
 
     Parting(LeaderPort leader) {
@@ -42,8 +45,8 @@ final class Parting {
     }
 
     /**
-     * Returns the deliveries without counting them, because no consumer has failed. It ends the subscriptions only after
-     * that, so that the next active consumer gets the deliveries first.
+     * Requeues the deliveries without raising their delivery counts, because no consumer has failed. It ends the
+     * subscriptions only after that, so that the next active consumer gets the deliveries first.
      */
     void release(Loop from) {
         consumers.values().forEach(consumer -> leader.suspend(from, consumer));

@@ -8,11 +8,14 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.netty.buffer.ByteBuf;
 
-/** The wire format of a {@link NumberedPublish}. The origin is known from its resumption. */
+/**
+ * The wire format of a {@link NumberedPublish}. It omits the origin, which the receiver knows from the lane's
+ * resumption.
+ */
 final class PublishCodec {
     private static final int RESENT = 1;
 
-    /** A {@link RouteVersion} follows. */
+    /** The flag that says that a {@link RouteVersion} follows. */
     private static final int ROUTED = 2;
 
     private PublishCodec() {}
@@ -29,7 +32,11 @@ final class PublishCodec {
         messages.write(out, publication.message());
     }
 
-    /** @param answers receives the outcome, with the origin's number as the sequence number */
+    /**
+     * Reads a publish.
+     *
+     * @param answers receives the outcome, with the origin's sequence number
+     */
     static NumberedPublish read(
             ByteBuf in, long origin, MessageReader messages, Loop loop, Publication.Settlement answers) {
         long number = in.readLong();

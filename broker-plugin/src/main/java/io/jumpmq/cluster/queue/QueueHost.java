@@ -26,14 +26,19 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The leader's end of an {@link OriginLane}: applies a remote origin's orders to this node's queues. */
+/**
+ * The leader's end of an {@link OriginLane}: applies a remote origin's requests ({@link Order}) to this node's queues.
+ */
 final class QueueHost implements LaneHandler {
-    /** How long an order waits for this node's catalog to know its queue. Orders for other queues do not wait. */
+    /** How long a request waits for this node's catalog to know its queue. Requests for other queues do not wait. */
     private static final int CATALOG_LAG_MILLIS = 2_000;
 
     private static final int CATALOG_POLL_MILLIS = 2;
 
-    /** A router that has claims counts as connected for this long after its lane. By then it has closed its clients. */
+    /**
+     * A router with suspended consumers or deliveries counts as connected for this long after its lane has closed. By
+     * then it has disconnected its clients.
+     */
     private static final int LINGER_MILLIS = 5_000;
 
     private record Deferred(long queue, Runnable order, long sinceMillis) {}
@@ -48,10 +53,13 @@ final class QueueHost implements LaneHandler {
     private final VisitingOrigins origins;
     private final Visitors visitors;
 
-    /** Answers for a queue that is not led here. */
+    /** The stand-in for a queue that this node does not lead. */
     private final LeaderPort absent;
 
-    /** The leaders at which the origin has resumed. It reaches no later leader of such a queue without resuming again. */
+    /**
+     * The leaders at which the origin has resumed, by store id. To reach a later leader of such a queue, it must resume
+     * again.
+     */
     private final LongObjectMap<LeaderPort> attached = new LongObjectHashMap<>();
 
     /** The attached leaders that wait for another resumption when the lane breaks, with their ids. */
@@ -71,7 +79,7 @@ final class QueueHost implements LaneHandler {
     private final Deque<Deferred> deferred = new ArrayDeque<>();
     private boolean isPollScheduled;
 
-    /** Orders for queues up to this id are not deferred. */
+    /** The highest queue id whose requests run at once. Requests for newer queues wait for the catalog. */
     private long known;
 
     /** @param node this node's name, for alarm texts */
@@ -113,7 +121,10 @@ final class QueueHost implements LaneHandler {
         outbox.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
     }
 
-    /** An origin's version does not matter here: a leader sends nothing that release 0.2.0 cannot read. */
+    /**
+     * Accepts an origin's protocol version and ignores it, because a leader sends nothing that release 0.2.0 cannot
+     * read.
+     */
     @Override
     public boolean extended(int extension, ByteBuf content) {
         return extension == Numbers.HELLO;
@@ -191,7 +202,7 @@ final class QueueHost implements LaneHandler {
             int end = in.readInt() + in.readerIndex();
             Order order = Numbers.ORDERS.read(in);
             long queue = in.readLong();
-            if (queue <= known || order == Order.ENQUEUE) { // A publish follows the answer to a resumption.
+            if (queue <= known || order == Order.ENQUEUE) { // A publish never waits: it follows an answered resumption.
                 apply(order, queue, in);
             } else {
                 ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));
@@ -208,7 +219,7 @@ final class QueueHost implements LaneHandler {
         }
     }
 
-    /** As in {@link #received}, a malformed order closes only the lane. */
+    /** Retries the deferred requests. As in {@link #received}, a malformed one closes only the lane. */
     private void poll() {
         isPollScheduled = false;
         try {
@@ -221,7 +232,7 @@ final class QueueHost implements LaneHandler {
         }
     }
 
-    /** Runs the deferred orders whose queues the catalog now knows, or whose wait has timed out. */
+    /** Runs the deferred requests whose queues the catalog now knows, or whose wait has timed out. */
     private void followCatalog() {
         long now = broker.catalog().routingVersion();
         if (now != version) {

@@ -59,7 +59,7 @@ final class RemoteQueue implements LeaderPort {
         return unreachable.name();
     }
 
-    /** Only numbered publishes cross a lane. */
+    /** Not supported: only a {@link NumberedPublish} can be sent over a lane. */
     @Override
     public void publish(Loop from, Message message) {
         throw new UnsupportedOperationException(record + " is led by another node");
@@ -100,7 +100,7 @@ final class RemoteQueue implements LeaderPort {
         }
     }
 
-    /** Only the leader's node suspends consumers. */
+    /** Not supported: only the leader's node suspends consumers. */
     @Override
     public void suspend(Loop from, long consumer) {
         throw new UnsupportedOperationException(record + " is led by another node");
@@ -240,7 +240,7 @@ final class RemoteQueue implements LeaderPort {
         }
     }
 
-    /** A single active consumer is known only by its tag. */
+    /** Whether a consumer is active, as last reported. The leader names a single active consumer only by its tag. */
     @Override
     public boolean serves(long consumer) {
         String active = figures.activeTag();
@@ -298,7 +298,7 @@ final class RemoteQueue implements LeaderPort {
         }
     }
 
-    /** As last reported by the leader. */
+    /** The statistics that the leader last reported. */
     @Override
     public QueueFigures figures() {
         return figures;
@@ -313,7 +313,7 @@ final class RemoteQueue implements LeaderPort {
         figures = newest;
     }
 
-    /** The leader reads the change from its own catalog. */
+    /** Does nothing, because the leader reads the change from its own catalog. */
     @Override
     public void settingsChanged(Loop from) {}
 
@@ -322,7 +322,7 @@ final class RemoteQueue implements LeaderPort {
         close();
     }
 
-    /** The queue has another leader, or is deleted. */
+    /** Stops using this proxy, because the queue has another leader or is deleted. */
     void close() {
         isClosed = true;
         peer.remove(this);

@@ -17,8 +17,8 @@ enum Report {
     /** The response to a request. */
     ANSWER,
     FIGURES,
-    /** Whether a consumer of an elastic queue stands by. */
+    /** Whether a consumer of an elastic queue is on standby. */
     STANDBY,
-    /** The common outcome of a run of publishes to one queue, by their origin's numbers. */
+    /** The common outcome of consecutive publishes to one queue, identified by the origin's sequence numbers. */
     OUTCOMES
 }

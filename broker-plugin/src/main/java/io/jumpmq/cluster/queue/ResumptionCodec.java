@@ -26,7 +26,7 @@ final class ResumptionCodec {
     private static final int HAS_MEMBER = 2;
     private static final int ASSIGNMENT_HEADERS = 4;
 
-    // The outcomes of a claim, beside those of Resumed.
+    // The results of an origin's claim to an unsettled delivery, in addition to those in Resumed.
     private static final int GRANTED = 1;
     private static final int BUCKET_ONLY = 2;
 
@@ -51,7 +51,7 @@ final class ResumptionCodec {
             List<ReceivedConsumer> consumers,
             List<Resumption.Claim> claims) {}
 
-    /** As {@link Resumption.Consumer}. */
+    /** A {@link Resumption.Consumer} as it arrives, with its number at the origin. */
     record ReceivedConsumer(long number, Subscription terms, long servedEpoch, long subscribedMillis, long replaces) {}
 
     private ResumptionCodec() {}
@@ -74,7 +74,11 @@ final class ResumptionCodec {
                         resumption.claims()));
     }
 
-    /** @param peer the origin's node, which is not sent */
+    /**
+     * Reads a resumption.
+     *
+     * @param peer the origin's node, which is not sent
+     */
     static Received read(ByteBuf in, NodeId peer) {
         Received sent = RECEIVED.read(in);
         Origin origin = new Origin(sent.origin.id(), peer, sent.origin.loop(), sent.origin.loops());
@@ -117,7 +121,10 @@ final class ResumptionCodec {
         return new MemberOptions(id.isEmpty() ? null : id, weight, in.readLong(), (flags & ASSIGNMENT_HEADERS) != 0);
     }
 
-    /** Writes only what was granted. The origin has its own consumer numbers, and the claims' attempts precede this. */
+    /**
+     * Writes the answer to a resumption: which consumers and deliveries were accepted. The origin has its own consumer
+     * numbers, and the caller has already written the deliveries' attempt numbers.
+     */
     static void write(ByteBuf out, Resumed resumed) {
         out.writeLong(resumed.epoch()).writeLong(resumed.nextPosition());
         resumed.consumers().forEach(number -> out.writeBoolean(number != Resumed.REFUSED));
@@ -128,7 +135,11 @@ final class ResumptionCodec {
         }
     }
 
-    /** @param nextAttempt numbers a granted claim */
+    /**
+     * Reads the answer to a resumption.
+     *
+     * @param nextAttempt supplies the attempt number of each accepted delivery
+     */
     static Resumed readResumed(ByteBuf in, List<Long> numbers, int claims, IntSupplier nextAttempt) {
         long epoch = in.readLong();
         long nextPosition = in.readLong();

@@ -12,17 +12,18 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Refuses the publishes that a router has routed by outdated bindings. One serves each lane; on the lane of another node it
- * refuses nothing.
+ * Refuses the publishes that a router has routed by outdated bindings. Each lane has one instance; on a lane from
+ * another node it refuses nothing.
  *
- * <p>Two catalogs route a message alike unless it passes an exchange that differs between them. If it does, the message is
- * still in the right place when this node routes it to the same queue and no other.
+ * <p>Two catalogs route a message alike unless it passes an exchange that differs between them. If it does, the message
+ * is still in the right place when this node routes it to the same queue and no other.
  *
- * <p>After one refusal it refuses all publishes of that {@linkplain RouteVersion#round round}. Otherwise a later message
- * of the same key could pass, if the ring changed back.
+ * <p>A router sends publishes that must stay in order under one {@linkplain RouteVersion#round round} number. After one
+ * refusal, all publishes of that round are refused. Otherwise a later message of the same key could overtake the
+ * refused one, if the ring changed back.
  */
 final class RouteCheck {
-    /** A round has ended long before this many later ones are refused. */
+    /** How many refused rounds are remembered. A round has ended long before this many later ones are refused. */
     private static final int MAX_REFUSED_ROUNDS = 16_384;
 
     private final Broker broker;
@@ -33,7 +34,11 @@ final class RouteCheck {
         this.broker = broker;
     }
 
-    /** @param id the id of the queue's site */
+    /**
+     * Whether a publish must be refused because its route is outdated.
+     *
+     * @param id the store id of the leader's replica
+     */
     boolean refuses(long id, QueuePort queue, Publication publication) {
         RouteVersion stamp = publication.route();
         if (stamp.round() == RouteVersion.NO_ROUND) {
@@ -50,7 +55,10 @@ final class RouteCheck {
         return isRefused;
     }
 
-    /** A deleted queue gives its own answer. */
+    /**
+     * Whether a message's route to this queue is outdated. It is false for a deleted queue, which refuses the message
+     * itself.
+     */
     private boolean isStale(long id, String name, Message message, long routedAt) {
         for (VirtualHost vhost : broker.catalog().vhosts()) {
             QueueRecord queue = vhost.queue(name);
@@ -67,8 +75,8 @@ final class RouteCheck {
             return true;
         }
         vhost.routeOrDrop(exchange, message, routing);
-        // A router that does not know of a detour sends no epoch, so the queue could not refuse its publishes in the
-        // end.
+        // The same queue is not enough if that queue is being retired. A router that does not know of the retirement
+        // sends no epoch, so the queue could not refuse its publishes when the retirement ends.
         if (routing.queues().size() == 1
                 && routing.queues().get(0) == queue
                 && vhost.retirements().of(queue) == null) {

@@ -18,7 +18,7 @@ final class SentPublishes {
     private final Loop loop;
     private final MessageWriter writer = new MessageWriter();
 
-    /** One for each millisecond in which something was sent that has not arrived. */
+    /** The send times of the bytes in flight, with one entry per millisecond. */
     private final ArrayDeque<Mark> marks = new ArrayDeque<>();
 
     private long sentNumber;
@@ -56,7 +56,7 @@ final class SentPublishes {
         sentBytes += bytes;
     }
 
-    /** The peer has received this many publishes and bytes. */
+    /** Records that the peer has received this many publishes and bytes in total. */
     void received(long number, long bytes) {
         receivedNumber = Math.max(receivedNumber, number);
         receivedBytes = Math.max(receivedBytes, bytes);
@@ -69,7 +69,7 @@ final class SentPublishes {
         }
     }
 
-    /** Whether direct replies must be dropped. No flow control limits them. */
+    /** Whether so many bytes are in flight that direct replies must be dropped. No flow control limits them. */
     boolean isOverrun() {
         return sentBytes - receivedBytes > MAX_UNRECEIVED_BYTES;
     }

@@ -10,14 +10,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the queues that this node has taken over. A failover or a drain moves thousands, in one batch or in many, so all
- * that come from the same node in close succession share a line. On the catalog's loop.
+ * Logs the queues that this node has taken over. A failover or maintenance mode moves thousands, in one batch or in
+ * many, so all that come from the same node in close succession share one log message. It runs on the catalog's loop.
  */
 final class TakeOverLog {
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.replication");
 
-    /** A line is written after this time without a further change, or after the longer one in any case. */
+    /**
+     * The log message is written after this time without a further change, and at the latest after {@link
+     * #MAX_DELAY_MILLIS}.
+     */
     private static final long QUIET_MILLIS = 1_000;
 
     private static final long MAX_DELAY_MILLIS = 30_000;

@@ -20,9 +20,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Finishes a {@link QueueMove} that a snapshot's data directory records. It runs on the node that has the rest of the
+ * Finishes a {@link QueueMove} that a release before 0.2.0 began. It runs on the node that has the rest of the
  * messages, as their only consumer: it publishes each one to the queue's new leader, and acknowledges it after the
- * confirm. A lost confirm causes a duplicate. On the queue's loop.
+ * confirm. A lost confirm causes a duplicate. It runs on the queue's loop.
  */
 final class UnfinishedMove implements Subscriber {
     private static final Subscription TERMS = new Subscription("move", false, false, 1_024, false, Integer.MAX_VALUE);
@@ -52,7 +52,7 @@ final class UnfinishedMove implements Subscriber {
         this.source = source;
     }
 
-    /** Any thread may call it. */
+    /** Subscribes to the source and starts to forward its messages. Any thread may call it. */
     void start() {
         loop.submit(
                 terms -> {
@@ -86,7 +86,7 @@ final class UnfinishedMove implements Subscriber {
         loop.schedule(this::tick, TICK_MILLIS);
     }
 
-    /** The source's statistics are valid only once it has started. */
+    /** Whether the source has no messages left. Its statistics are valid only once it has accepted the subscription. */
     private boolean isEmpty() {
         QueueFigures rest = source.figures();
         return isServed && rest.ready() == 0 && rest.unacknowledged() == 0 && rest.dead() == 0;
@@ -132,7 +132,7 @@ final class UnfinishedMove implements Subscriber {
         }
     }
 
-    /** If the move was abandoned, the source keeps the messages that the target has not confirmed. */
+    /** Stops forwarding. If the move was abandoned, the source keeps the messages that the target has not confirmed. */
     private void stop() {
         isClosed = true;
         source.close(loop, List.of(consumer), List.of(), ConsumerExit.INTERRUPTED, closed -> {});
@@ -152,11 +152,11 @@ final class UnfinishedMove implements Subscriber {
 
     @Override
     public void creditReturned(int count) {
-        // As above.
+        // This consumer needs no credit.
     }
 
     @Override
     public void creditRequired(boolean required) {
-        // As above.
+        // This consumer needs no credit.
     }
 }

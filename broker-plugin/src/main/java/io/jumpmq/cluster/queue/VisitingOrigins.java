@@ -12,12 +12,19 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The origins on other nodes whose lanes end on one loop: the lane that each uses now, and what it left when its last one broke. */
+/**
+ * The remote origins whose lanes end on one local loop. For each it keeps the current lane, and the consumers and
+ * deliveries that were suspended when its last lane broke.
+ */
 final class VisitingOrigins {
     /** An origin is forgotten this long after its last lane has closed, which is long after any older link has timed out. */
     private static final long FORGET_MILLIS = 600_000;
 
-    /** @param host null once the lane has closed */
+    /**
+     * An origin's newest lane.
+     *
+     * @param host null once the lane has closed
+     */
     private record Visit(long lane, @Nullable QueueHost host, Timer expiry) {}
 
     private record Key(long origin, LeaderPort leader) {}
@@ -34,7 +41,8 @@ final class VisitingOrigins {
     }
 
     /**
-     * An origin resumes over a lane. That ends its previous lane, whose loss this node may not have noticed.
+     * Records the lane over which an origin resumes, and closes its previous lane, whose loss this node may not have
+     * noticed.
      *
      * @return false if the origin has already used a later lane
      */
@@ -53,7 +61,7 @@ final class VisitingOrigins {
         return true;
     }
 
-    /** A lane has closed. Only its number is kept, to refuse older lanes. */
+    /** Records that a lane has closed. Only its number is kept, to refuse older lanes. */
     void leave(long origin, QueueHost host) {
         Visit visit = visits.get(origin);
         if (visit != null && visit.host == host) {
@@ -77,12 +85,15 @@ final class VisitingOrigins {
         Objects.requireNonNullElse(waiting.remove(key), List.<Runnable>of()).forEach(Runnable::run);
     }
 
-    /** A lane has closed during a resumption, whose result will be {@linkplain #suspend suspended}. */
+    /**
+     * Records that a lane has closed during a resumption, whose consumers and deliveries will be {@linkplain #suspend
+     * suspended} when the leader answers.
+     */
     void expect(long origin, LeaderPort leader) {
         waiting.putIfAbsent(new Key(origin, leader), new ArrayList<>());
     }
 
-    /** Runs an action once all that an origin's earlier lanes had at a leader is suspended. */
+    /** Runs an action once the consumers and deliveries of an origin's earlier lanes are all suspended at a leader. */
     void whenSuspended(long origin, LeaderPort leader, Runnable action) {
         List<Runnable> actions = waiting.get(new Key(origin, leader));
         if (actions == null) {
@@ -104,7 +115,7 @@ final class VisitingOrigins {
                 Claimants.REQUEST_MILLIS);
     }
 
-    /** Takes what an origin has suspended at a leader. */
+    /** Removes and returns the consumers and deliveries that an origin has suspended at a leader. */
     Parting takeSuspended(long origin, LeaderPort leader) {
         Parting parting = suspended.remove(new Key(origin, leader));
         return parting == null ? new Parting(leader) : parting;

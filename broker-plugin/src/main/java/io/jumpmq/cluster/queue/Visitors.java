@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** The lanes by which other nodes and routers reach the queues on this node. Any thread. */
+/** The lanes by which other nodes and routers reach the queues on this node. Thread-safe. */
 final class Visitors {
 
     private record Visit(Incarnation peer, QueueHost host) {}
@@ -36,7 +36,10 @@ final class Visitors {
         return Set.copyOf(visits.keySet());
     }
 
-    /** Whether a peer is among the {@link Claimants}, and has not restarted. */
+    /**
+     * Whether leaders still keep a peer's deliveries for it: the peer has neither failed (see {@link Claimants}) nor
+     * restarted.
+     */
     boolean isClaimant(Catalog catalog, Incarnation peer) {
         return Claimants.of(catalog, nodes()).contains(peer.node())
                 && of(peer.node()).stream().noneMatch(visit -> peer.endedBefore(visit.peer));

@@ -13,7 +13,10 @@ import java.util.function.LongFunction;
 
 /** Sends another node the statistics of the queues that it watches, whenever they have changed. */
 final class WatchedFigures {
-    /** The shortest interval between two checks. With more active queues than this, each adds a millisecond. */
+    /**
+     * The shortest interval between two checks. With more than 1,000 active queues, the interval is a millisecond per
+     * queue.
+     */
     static final int INTERVAL_MILLIS = 1_000;
 
     private final Loop loop;
@@ -26,7 +29,7 @@ final class WatchedFigures {
     /** By queue id: the statistics that were sent last, or an empty buffer once the queue is idle. */
     private final LongObjectMap<ByteBuf> sent = new LongObjectHashMap<>();
 
-    /** The queues of the last check. */
+    /** The queues that were active at the last check. */
     private Set<Long> checked = Set.of();
 
     private boolean isScheduled;
@@ -77,7 +80,7 @@ final class WatchedFigures {
             }
         }
         checked = due;
-        outbox.wake(); // The end of the round reports an alarm that has begun since.
+        outbox.wake(); // This also makes the lane report an alarm that has begun since.
         schedule();
     }
 

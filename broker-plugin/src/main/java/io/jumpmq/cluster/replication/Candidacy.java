@@ -8,8 +8,10 @@ import io.jumpmq.broker.node.NodeId;
 import java.util.Objects;
 
 /**
- * Rule 10: asks the catalog to elect a leader from the candidates, when a majority is up but no replica in sync can
- * serve. It first waits for further candidates, because only a comparison finds a disk that was set back unmarked.
+ * Asks the catalog to elect a leader from the <i>candidates</i>, the replicas that were in sync when their nodes
+ * restarted. That is needed when a majority is up but no replica in sync can serve (rule 10 of {@code
+ * docs/decisions/0012-replication.md}). It first waits for further candidates, because only a comparison reveals a disk
+ * that was silently restored from an older copy.
  */
 final class Candidacy {
     private static final long WAIT_MILLIS = 5_000;
@@ -19,7 +21,7 @@ final class Candidacy {
     private long dueMillis;
     private boolean hasEnded;
 
-    /** Runs for as long as this node's replica is an intact candidate. */
+    /** Starts the wait. This object exists while this node's replica is a candidate that has lost no data. */
     Candidacy(ReplicaLoop shared, QueueRecord queue) {
         this.shared = shared;
         this.queue = queue;

@@ -25,7 +25,7 @@ final class CatchUp {
     private final FollowerSession follower;
     private Roaring64NavigableMap missing = new Roaring64NavigableMap();
 
-    /** The follower lacks all positions from here on, beside the missing ones. */
+    /** The follower lacks all positions from this one on, in addition to those in {@link #missing}. */
     private long tail;
 
     /** The follower has been sent all positions below this one. */
@@ -44,7 +44,7 @@ final class CatchUp {
         this.follower = follower;
     }
 
-    /** Begins with a follower whose replica may differ in any way. */
+    /** Starts a catch-up by comparing the follower's inventory with the leader's. */
     void compareWith(Inventory theirs) {
         held = new ArrayList<>();
         leadership.localLog().inventory(own -> {
@@ -75,7 +75,7 @@ final class CatchUp {
         return positions.isEmpty() ? 0 : positions.last() + 1;
     }
 
-    /** Begins with a follower that has been sent all that is below a position. */
+    /** Starts a catch-up at a position, for a follower that has been sent everything below it. */
     void resumeAt(long position) {
         tail = position;
         cursor = position;
@@ -96,7 +96,9 @@ final class CatchUp {
         return records;
     }
 
-    /** The queue stores a message. It is sent now only if no later read will find it. */
+    /**
+     * Handles a message that the queue has just stored. It is sent now only if no later read of the store will find it.
+     */
     void put(Stored message) {
         if (held != null) {
             held.add(() -> follower.put(message));
@@ -148,7 +150,11 @@ final class CatchUp {
                         loaded -> done.accept(isOver() ? 0 : send(loaded, end)));
     }
 
-    /** @param end the highest position at the time of the read */
+    /**
+     * Sends the loaded messages that the follower lacks, and returns their size.
+     *
+     * @param end the highest position at the time of the read
+     */
     private long send(Loaded loaded, long end) {
         long damaged = loaded.unreadable().stream()
                 .mapToLong(Unreadable::position)

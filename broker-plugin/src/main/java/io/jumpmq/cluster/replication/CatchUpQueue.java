@@ -7,7 +7,11 @@ final class CatchUpQueue {
 
     private static final int MAX_READS = 4;
 
-    /** @param offset how much the lane had sent after these bytes */
+    /**
+     * Catch-up data that the follower has not flushed yet.
+     *
+     * @param offset the lane's byte offset after this data
+     */
     private record Sent(long offset, long bytes) {}
 
     private final ReplicaLoop shared;
@@ -23,7 +27,7 @@ final class CatchUpQueue {
         this.lane = lane;
     }
 
-    /** Gives a replica one more step. */
+    /** Queues a replica's next read. It goes first if confirms wait for that replica. */
     void add(CatchUp catchUp) {
         if (catchUp.isUrgent()) {
             waiting.addFirst(catchUp);

@@ -3,8 +3,8 @@ package io.jumpmq.cluster.replication;
 import io.jumpmq.broker.runtime.TransferLimits;
 
 /**
- * Limits how fast a node sends to followers that catch up: by bytes per second, and by the time that its reads take. They take
- * longer when the disk or the processors are busy, so catch-up yields to clients. Any thread.
+ * Limits how fast a node sends to followers that catch up: by bytes per second, and by the time that its reads take.
+ * Reads take longer when the disk or the processors are busy, so catch-up yields to clients. Thread-safe.
  */
 final class CatchUpRate {
     /** After a pause, this much time's worth of bytes may be sent at once. */
@@ -13,12 +13,12 @@ final class CatchUpRate {
     /** The pause after a read, as a multiple of its duration. */
     private static final int PAUSE_FACTOR = 7;
 
-    /** One stalled read must not stop catch-up for long. */
+    /** The longest pause after a read, so that one stalled read does not stop catch-up for long. */
     private static final long MAX_PAUSE_MILLIS = 100;
 
     private long bytesPerSecond = Replicas.DEFAULT_CATCH_UP_RATE;
 
-    /** The time at which the rate limit has covered all bytes so far. */
+    /** The earliest time at which more may be sent. */
     private double paidAtMillis;
 
     synchronized void limit(long newBytesPerSecond) {
@@ -26,10 +26,11 @@ final class CatchUpRate {
     }
 
     /**
-     * Counts one read. A small one causes only its share of the pause, so that thousands of short queues do not take minutes.
+     * Adds the pause for one read. A small read causes only its share of the pause, so that thousands of short queues
+     * do not take minutes.
      *
-     * @param growthBytes what the queue has added since its last read. Twice as much causes no pause, so that the follower gains on
-     *     the leader
+     * @param growthBytes how much the queue has grown since its last read. Up to twice this much is read without a
+     *     pause, so that the follower gains on the leader
      */
     synchronized void sent(long bytes, long growthBytes, long readNanos, long nowMillis) {
         double share = Math.min(1, (double) (bytes - 2 * growthBytes) / TransferLimits.DEFAULT.readBytes());

@@ -11,15 +11,18 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 /**
  * The changes that make a follower's replica equal to the leader's.
  *
- * @param surplus ranges to delete, the highest first. In this order, a crash leaves no publish whose predecessors were
- *     lost
- * @param states the states to set, by position
+ * @param surplus the position ranges to delete, the highest first, so that after a crash no message remains whose
+ *     predecessors were deleted
+ * @param states the delivery counts and death reasons to set, by position
  * @param missing the positions of messages to send
  */
 record Difference(List<Range> surplus, Map<Long, Integer> states, Roaring64NavigableMap missing) {
     record Range(long first, long last) {}
 
-    /** Damage on the leader deletes nothing on the follower, and excuses no follower from holding the message. */
+    /**
+     * Compares two replicas. A message that is damaged on the leader is not deleted on the follower, and counts as
+     * missing if the follower lacks it.
+     */
     static Difference of(Inventory leader, Inventory follower) {
         Roaring64NavigableMap kept = union(leader.live(), leader.damaged());
         Roaring64NavigableMap held = union(follower.live(), follower.damaged());

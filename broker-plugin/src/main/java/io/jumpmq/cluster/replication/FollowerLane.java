@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 /** The follower's end of a {@link LeaderLane}: writes the records to the replicas' logs, and reports what is flushed. */
 final class FollowerLane implements LaneHandler {
 
-    /** A leader's session for one queue. It is accepted once this node's catalog says the same as the leader's. */
+    /**
+     * A leader's replication session for one queue. It is accepted once this node's catalog has the same leader and
+     * epoch.
+     */
     final class Session {
         private final int id;
         private final long queue;
@@ -38,14 +41,20 @@ final class FollowerLane implements LaneHandler {
             this.replica = new Replica(shared.node.incarnation().node(), in.readLong(), in.readInt());
         }
 
-        /** Rules 6 and 8: a replica takes records only from the leader of its epoch, and for its generation. */
+        /**
+         * Whether this session comes from the set's leader and epoch, and is meant for the replica's current
+         * generation. A replica accepts no other records (rules 6 and 8).
+         */
         boolean matches(ReplicaSet set) {
             return set.epoch() == epoch
                     && set.leader().equals(leader)
                     && set.replicas().contains(replica);
         }
 
-        /** Rule 4: the leader counts on a removal only when the followers have flushed it too. */
+        /**
+         * Tells the leader which version of the replica set this node has flushed. The leader stops waiting for a
+         * removed replica only after that (rule 4).
+         */
         void report(ReplicaSet flushed) {
             if (sessions.containsKey(id)) {
                 Protocol.begin(out, Protocol.Response.ADOPTED, id).writeLong(flushed.version());
@@ -53,7 +62,10 @@ final class FollowerLane implements LaneHandler {
             }
         }
 
-        /** The leader hears of the end before any later flush, which would not cover the records that are ignored now. */
+        /**
+         * Ends the session and tells the leader. That message precedes any later flush report, which would not cover
+         * the records that are ignored from now on.
+         */
         void end() {
             if (sessions.remove(id) != null) {
                 Protocol.begin(out, Protocol.Response.ENDED, id);
@@ -156,7 +168,7 @@ final class FollowerLane implements LaneHandler {
         });
     }
 
-    /** Reads a record in any case, and applies it if its session is still open. */
+    /** Reads a record, and applies it if its session is still open. */
     private void write(Protocol.Request type, int id, ByteBuf in) {
         Session session = sessions.get(id);
         ReplicaLog log = session == null ? null : session.log;
@@ -200,7 +212,10 @@ final class FollowerLane implements LaneHandler {
         out.end();
     }
 
-    /** The marks that all lanes receive in one round share a flush. An answer also covers a lane's earlier marks. */
+    /**
+     * Schedules a flush of all records up to an offset. All requests of one round of the loop share a flush, and one
+     * answer covers a lane's earlier requests too.
+     */
     private void mark(long offset) {
         marked = offset;
         if (!isFlushDue) {

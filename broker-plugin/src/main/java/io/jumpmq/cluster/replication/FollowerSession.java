@@ -9,12 +9,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's view of one follower of one queue.
+ * A leader's view of one follower of one queue. The follower's progress is measured in {@linkplain Safety.Mark marks},
+ * the numbered ends of commits.
  *
  * <pre>
  * disconnected -> catching up   the follower accepts the session with its inventory
  * catching up  -> following     the follower has been sent all that it lacked
- * following    -> catching up   no confirm waits for it, and it is full or far behind
+ * following    -> catching up   no confirm waits for it, and its disk is full or it is far behind
  * any          -> disconnected  the lane closes, or either end begins a new epoch
  * </pre>
  */
@@ -33,23 +34,27 @@ final class FollowerSession {
     private volatile @Nullable CatchUp catchUp;
     private volatile boolean isAwaited;
 
-    /** The last mark that it has flushed since it began to follow; 0: none (rule 7). */
+    /** The last mark that the follower has flushed since it caught up; 0 if there is none (rule 7). */
     private long flushed;
 
-    /** The newest version of the replica set that it has flushed. */
+    /** The newest version of the replica set that the follower has flushed. */
     private long adoptedVersion;
 
-    /** The first mark that it was sent since it began to follow, and the latest mark. */
+    /** The first mark that the follower was sent since it caught up, and the latest mark. */
     private long firstMark;
 
     private long lastMark;
 
-    /** A mark that the majority had flushed at a time. It stays until this follower has flushed it too. */
+    /**
+     * A mark that the majority had flushed at {@link #majorityMillis}. It is replaced only once this follower has
+     * flushed it too.
+     */
     private long majorityMark;
 
     private long majorityMillis;
 
-    // A statistic for operators, which any thread may read.
+    // The size of the messages that the follower has flushed. It is a statistic for operators, which any thread may
+    // read.
     private long flushedBytes;
     private long behindSinceNanos = NOT_BEHIND;
 
@@ -77,7 +82,7 @@ final class FollowerSession {
         return flushed;
     }
 
-    /** Whether records are safe only once it has flushed them. Any thread. */
+    /** Whether records are safe only once this follower has flushed them. Any thread may call it. */
     boolean isAwaited() {
         return isAwaited;
     }
@@ -90,7 +95,7 @@ final class FollowerSession {
         return state != ReplicationStatus.State.DISCONNECTED;
     }
 
-    /** Whether it has flushed all up to a recent mark, and gets each new record. */
+    /** Whether the follower has caught up and flushed a mark since, and is sent each new record. */
     boolean isFollowing() {
         return flushed > 0;
     }
@@ -109,7 +114,7 @@ final class FollowerSession {
         return now - majorityMillis;
     }
 
-    /** The age of the oldest mark that it has not flushed; 0: there is none. */
+    /** The age of the oldest mark that the follower has not flushed; 0 if there is none. */
     private long lagMillis() {
         long since = behindSinceNanos;
         return since == NOT_BEHIND ? 0 : (shared.loop.nanoTime() - since) / 1_000_000;
@@ -156,7 +161,10 @@ final class FollowerSession {
         leadership.healing().disconnected(this);
     }
 
-    /** The lane has opened, closed or fallen silent, or the follower's disk has filled or emptied. */
+    /**
+     * Reviews the queue, because the lane has opened, closed or fallen silent, or the follower's disk alarm has
+     * changed.
+     */
     void laneChanged() {
         leadership.review();
     }
@@ -232,7 +240,7 @@ final class FollowerSession {
         }
     }
 
-    /** Unlike single deletions, ranges reach the follower's disk in the order sent. */
+    /** Sends the deletion of a range. Unlike single deletions, ranges reach the follower's disk in the order sent. */
     void deleteRange(long first, long last) {
         lane.send(Protocol.Request.DELETE_RANGE, id, first, last);
     }
@@ -270,7 +278,7 @@ final class FollowerSession {
         leadership.healing().fetched(this, position, message);
     }
 
-    /** Only a follower that lacks nothing shares the leader's progress. */
+    /** Sends the leader's progress counter, but only to a follower that lacks no record. */
     void saveProgress(long epoch, long step) {
         if (state == ReplicationStatus.State.FOLLOWING) {
             lane.send(Protocol.Request.PROGRESS, id, epoch, step);
@@ -303,7 +311,7 @@ final class FollowerSession {
         }
     }
 
-    /** Any thread may call it. */
+    /** The follower's state and lag, for operators. Any thread may call it. */
     ReplicationStatus.Follower status() {
         CatchUp current = catchUp;
         return new ReplicationStatus.Follower(

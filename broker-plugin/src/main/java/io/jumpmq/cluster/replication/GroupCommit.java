@@ -7,11 +7,11 @@ import java.util.function.Consumer;
 
 /**
  * Commits the records of all queues that one loop leads together: one batch for each lane, and one flush on each node.
- * The next commit begins when this node has flushed the last. Records that nothing waits for, such as the deletions of
- * acknowledged messages, begin no commit before {@link #MAX_DELAY_MILLIS}.
+ * The next commit begins when this node has flushed the previous one. Records that nothing waits for, such as the
+ * deletions of acknowledged messages, start a commit only after {@link #MAX_DELAY_MILLIS}.
  */
 final class GroupCommit {
-    /** No record waits longer for its commit, even if this node's disk stalls. */
+    /** The longest that a record waits for its commit to begin, even if this node's disk stalls. */
     static final long MAX_DELAY_MILLIS = 10;
 
     private final Loop loop;
@@ -41,7 +41,7 @@ final class GroupCommit {
         lanes.add(lane);
     }
 
-    /** A queue waits for the next commit. */
+    /** Starts a commit as soon as the previous one is flushed, because a queue waits for it. */
     void request() {
         if (!isRequested) {
             isRequested = true;
@@ -73,7 +73,7 @@ final class GroupCommit {
         }
     }
 
-    /** The timer may have been set for an earlier commit. */
+    /** Commits if the deadline has passed. Otherwise the timer was set for an earlier commit, and is set again. */
     private void onTimer() {
         isTimerSet = false;
         if (isEmpty()) {

@@ -9,23 +9,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the lead to a follower that is in sync. When the catalog names a successor or the leader's disk is full, the
- * queue stops, all its records become safe, and then the leader proposes the new epoch. A leader with a slow disk
- * proposes one without stopping first.
+ * Transfers a queue's leadership to a follower that is in sync. When the catalog names a successor or the leader's disk
+ * is full, the queue stops, all its records become safe, and then the leader proposes the new epoch. A leader with a
+ * slow disk proposes the new epoch without stopping first.
  */
 final class HandOver {
-    /** If the records are not safe after this long, the queue runs again and tries later. */
+    /** If the records are not safe after this long, the queue resumes and the transfer is retried later. */
     private static final long TIMEOUT_MILLIS = 2_000;
 
     /**
-     * A hand-over waits this long for dead letters and delayed messages in flight, which the successor would send again.
-     * Even a target that is down answers after 30 s.
+     * A transfer waits this long for dead letters and delayed messages in flight, which the successor would send again.
+     * Even a publish to a queue that is down is answered after 30 s.
      */
     private static final long DEAD_LETTER_MILLIS = 40_000;
 
     private static final long RETRY_MILLIS = 5_000;
 
-    /** A leader is slow when a record that a follower has flushed is this old. */
+    /** The leader's disk is slow if it has not flushed a record of this age that a follower has flushed. */
     private static final long SLOW_MILLIS = 2_000;
 
     private static final class Attempt {
@@ -34,7 +34,10 @@ final class HandOver {
         final long deadlineMillis;
         boolean isSafe;
 
-        /** The version for which the catalog may still accept a request; -1: none. */
+        /**
+         * The version of the replica set for which the transfer was proposed, and may still be accepted; -1 if it was
+         * not proposed.
+         */
         long proposedFor = -1;
 
         Attempt(NodeId successor, long seen, long deadlineMillis) {
@@ -53,7 +56,7 @@ final class HandOver {
     /** When the next attempt began to wait for dead letters; 0 if it is not waiting. */
     private long waitsSinceMillis;
 
-    /** The last mark that may have taken the store itself too long to flush. */
+    /** The number of the last commit whose local flush {@link #confirmOverdue} has checked. */
     private long overdueMark;
 
     private boolean isConfirmingOverdue;
@@ -78,7 +81,10 @@ final class HandOver {
         }
     }
 
-    /** A leader with a full disk blocks publishers, so it chooses a successor if the minimum can do without it. */
+    /**
+     * The follower that should take over; null if there is none. A leader with a full disk blocks publishers, so it
+     * chooses a successor itself if enough other replicas are in sync.
+     */
     private @Nullable NodeId successor(ReplicaSet set) {
         if (set.successor() != null || !leadership.isQuorum() || !shared.isDiskFull()) {
             return set.successor();
@@ -104,7 +110,8 @@ final class HandOver {
     private void begin(NodeId successor) {
         leadership.reviewSoon();
         long now = shared.loop.nowMillis();
-        // A new leader waits only for connected routers, and would deliver again what the others' consumers hold.
+        // Wait until routers have reconnected to a successor that has just come back. A new leader waits only for
+        // connected routers, and would redeliver what the other routers' consumers hold.
         boolean isEarly =
                 Objects.requireNonNull(leadership.session(successor)).lane().hasJustReturned();
         if (isEarly
@@ -127,8 +134,8 @@ final class HandOver {
     }
 
     /**
-     * Once the request is sent, the queue stays stopped until the catalog has decided, because the successor may lead
-     * already.
+     * Proposes the transfer once all records are safe, or aborts it. After the proposal the queue stays stopped until
+     * the catalog has answered, because the successor may lead already.
      */
     private void proceed(ReplicaSet set, Attempt current) {
         leadership.reviewSoon();
@@ -167,7 +174,10 @@ final class HandOver {
         }
     }
 
-    /** On a busy loop, the store's report of the flush may be waiting in the mailbox. This check queues behind it. */
+    /**
+     * Checks an overdue flush again after the tasks that already wait on this loop, since the store's report of the
+     * flush may be among them.
+     */
     private void confirmOverdue(Safety.Mark mark) {
         if (!isConfirmingOverdue) {
             isConfirmingOverdue = true;

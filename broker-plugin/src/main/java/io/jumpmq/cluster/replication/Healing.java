@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Fetches the messages that a leader cannot read from its followers, one at a time, and stores them again. */
+/**
+ * Repairs the messages that a leader cannot read: fetches them from its followers, one at a time, and stores them
+ * again.
+ */
 final class Healing {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
@@ -30,7 +33,7 @@ final class Healing {
 
     private final Set<FollowerSession> lacking = new HashSet<>(0);
 
-    /** The followers whose absence was logged. */
+    /** The followers that were logged as down for the current position. */
     private final Set<FollowerSession> absent = new HashSet<>(0);
 
     Healing(ReplicaLoop shared, Leadership leadership) {
@@ -38,7 +41,11 @@ final class Healing {
         this.leadership = leadership;
     }
 
-    /** @param then receives the messages that a follower had, once all followers have answered for the others */
+    /**
+     * Fetches damaged messages from the followers.
+     *
+     * @param then receives the messages that were restored, once all followers have reported that they lack the rest
+     */
     void heal(List<Long> positions, Receiver<List<Stored>> then) {
         tasks.add(new Task(new ArrayDeque<>(positions), new ArrayList<>(), then));
         advance();
@@ -57,19 +64,26 @@ final class Healing {
     }
 
     /**
-     * The store has found damage, which a load may be healing already. This reads the message after that load, to see
-     * whether it is still damaged.
+     * Repairs a message that the store has reported as damaged. A load may be repairing it already, so this first reads
+     * it again after that load.
      */
     void check(long position) {
         heal(List.of(), none -> leadership.log().read(position, 1, 1, loaded -> {}));
     }
 
-    /** A follower's session has ended, so its answer will not come. */
+    /**
+     * Stops waiting for the answer of a follower whose session has ended, so that it is asked again in its next
+     * session.
+     */
     void disconnected(FollowerSession follower) {
         asked.remove(follower);
     }
 
-    /** @param message null: the follower lacks it, or cannot read it either */
+    /**
+     * Handles a follower's answer to a fetch.
+     *
+     * @param message null if the follower lacks it, or cannot read it either
+     */
     void fetched(FollowerSession follower, long position, @Nullable Stored message) {
         Task task = tasks.peek();
         if (task == null || !Objects.equals(task.positions.peek(), position)) {
@@ -91,7 +105,10 @@ final class Healing {
         advance();
     }
 
-    /** Continues the work. Call it when a follower connects or disconnects. */
+    /**
+     * Fetches the next damaged message, and completes the finished tasks. Call it when a follower connects or
+     * disconnects.
+     */
     void advance() {
         for (Task task = tasks.peek(); task != null; task = tasks.peek()) {
             Long position = task.positions.peek();

@@ -48,7 +48,7 @@ final class InSyncPolicy {
         this.leadership = leadership;
     }
 
-    /** The set has a new version, so no earlier request can succeed any more. */
+    /** Applies a new version of the replica set. No earlier proposal can succeed any more. */
     void adopt(@Nullable ReplicaSet before, ReplicaSet now) {
         proposed.clear();
         probations.keySet().removeIf(node -> now.replicaOn(node) == null);
@@ -91,15 +91,18 @@ final class InSyncPolicy {
             if (!set.inSync().contains(follower.node())) {
                 reviewOutOfSync(set, follower, follower.isFollowing() && !fails, healthy < set.minimum());
             } else if (fails && !isHealthy(follower) && healthy >= set.minimum()) {
-                // Rule 5: enough replicas stay in sync. Rule 4: the follower is awaited until the catalog has removed
-                // it.
+                // Enough replicas stay in sync (rule 5). Confirms wait for the follower until the catalog has removed
+                // it (rule 4).
                 removedAsSlow = isGone(follower) || !follower.isFollowing() ? removedAsSlow : follower.node();
                 leadership.proposals().propose(set, Kind.REMOVE_IN_SYNC, follower.node());
             }
         }
     }
 
-    /** Rule 4: the leader first waits for the follower, and proposes it once it has flushed all that is safe. */
+    /**
+     * Brings a follower that keeps up back into the in-sync set. Confirms first begin to wait for it, and it is
+     * proposed once it has flushed every safe record (rule 4).
+     */
     private void reviewOutOfSync(ReplicaSet set, FollowerSession follower, boolean keepsUp, boolean isNeeded) {
         if (!proposed.contains(follower.node())) {
             NodeAvailability agreed = shared.node.commands().catalog().cluster().availability();
@@ -140,7 +143,7 @@ final class InSyncPolicy {
         return !probation.isServed;
     }
 
-    /** How many replicas in sync work well, the leader among them. */
+    /** How many replicas in sync, including the leader, are connected, have disk space and keep up. */
     int healthy(ReplicaSet set) {
         return 1 + count(set, this::isHealthy);
     }
@@ -160,7 +163,10 @@ final class InSyncPolicy {
                 && shared.runningMillis() - oldest.millis() >= SLOW_MILLIS;
     }
 
-    /** The last mark that would be safe without the slowest followers. */
+    /**
+     * The number of the last commit that the minimum of replicas has flushed, which would be safe without the slowest
+     * followers.
+     */
     private long majorityMark(ReplicaSet set) {
         long byFollowers = set.minimum() == 1 ? Long.MAX_VALUE : 0;
         for (FollowerSession follower : leadership.sessions()) {

@@ -26,18 +26,18 @@ import org.jspecify.annotations.Nullable;
 final class LeaderLane implements LaneHandler {
 
     /**
-     * If records other than messages exceed the window by this much, the lane closes, because they would fill this
-     * node's memory.
+     * The lane closes if the follower is far behind and has not flushed this many bytes of records other than messages.
+     * Flow control does not limit those, so they would fill this node's memory.
      */
     private static final long MAX_OTHER_BYTES = 32 << 20;
 
-    /** The follower is asked to flush this often per window, also if no queue waits. */
+    /** The follower is asked to flush this many times per flow-control window, even if no queue waits. */
     private static final int MARKS_PER_WINDOW = 16;
 
-    /** By then, all nodes and routers have tried again to connect to a node that was unreachable. */
+    /** Within this time, all nodes and routers have tried again to connect to a node that was unreachable. */
     private static final long RECONNECT_MILLIS = Links.MAX_PAUSE_MILLIS + 250;
 
-    /** A queue's mark, which is flushed when the lane is up to an offset. */
+    /** The end of a queue's commit, which is flushed once the follower reports this offset. */
     private record Pending(long offset, int session, Safety.Mark mark) {}
 
     private final ReplicaLoop shared;
@@ -138,7 +138,7 @@ final class LeaderLane implements LaneHandler {
         return catchUp;
     }
 
-    /** The follower's loop that has its replica of a queue. */
+    /** The index of the follower's loop that holds its replica of a queue. */
     int loopOf(long queue) {
         return (int) (queue % shared.loopCount(node));
     }
@@ -180,7 +180,7 @@ final class LeaderLane implements LaneHandler {
         endRecord(table.length);
     }
 
-    /** Returns the record's size. */
+    /** Sends a record with a message, and returns its size. */
     int send(Protocol.Request type, int session, Stored message) {
         Connection open = Objects.requireNonNull(connection);
         Protocol.write(begin(type, session), message, open.writer);
@@ -191,7 +191,7 @@ final class LeaderLane implements LaneHandler {
         return bytes;
     }
 
-    /** Messages and their deletions leave with the loop's next commit. */
+    /** Begins a record. Messages and their deletions are held until the loop's next commit. */
     private ByteBuf begin(Protocol.Request type, int session) {
         BatchWriter out = Objects.requireNonNull(connection).out;
         if (type != Protocol.Request.PUT && type != Protocol.Request.DELETE) {
@@ -212,19 +212,28 @@ final class LeaderLane implements LaneHandler {
         }
     }
 
-    /** @param bytes the record's approximate size */
+    /**
+     * Ends a record, and counts it as sent.
+     *
+     * @param bytes the record's approximate size
+     */
     private void endRecord(int bytes) {
         Objects.requireNonNull(connection).out.end();
         sent += bytes;
         otherBytes += bytes;
     }
 
-    /** Reports the mark to its session once the follower has flushed all that was sent so far. */
+    /**
+     * Asks for a flush, and tells the session when the follower has flushed everything up to the end of this commit.
+     */
     void mark(int session, Safety.Mark mark) {
         pending.add(new Pending(requestFlush(), session, mark));
     }
 
-    /** Returns the offset that the follower will report. It is a new one, so that an earlier report cannot answer it. */
+    /**
+     * Asks the follower to flush, and returns the offset that it will report. The offset is a new one, so that an
+     * earlier report cannot be taken for the answer.
+     */
     long requestFlush() {
         isMarkDue = true;
         Objects.requireNonNull(connection).out.wake();

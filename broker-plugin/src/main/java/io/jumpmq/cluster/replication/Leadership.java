@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One period in which this node leads a queue, over one or more epochs. It connects the parts, and keeps the followers' sessions. */
+/**
+ * One period in which this node leads a queue, over one or more epochs. It owns the followers' sessions and the
+ * components that serve, replicate and transfer the queue.
+ */
 final class Leadership {
     private static final FollowerSession[] NO_SESSIONS = {};
 
@@ -19,7 +22,10 @@ final class Leadership {
     private final ReplicatingLog log;
     private final Serving serving;
 
-    /** Null in epoch 0, which saves memory for the many classic queues that never move. */
+    /**
+     * The components for replication. They are null in epoch 0, which saves memory for the many classic queues that
+     * never move.
+     */
     private @Nullable Parts parts;
 
     private record Parts(Safety safety, Healing healing, Proposals proposals, InSyncPolicy inSync, HandOver handOver) {}
@@ -29,7 +35,10 @@ final class Leadership {
     @SuppressWarnings("VolatileArrayField") // The array is replaced, and never changed.
     private volatile FollowerSession[] sessions = NO_SESSIONS;
 
-    /** The last version of the set that may have removed a replica from those in sync, or from the candidates. */
+    /**
+     * The last version of the replica set that may have removed a replica from those in sync, or from the {@linkplain
+     * Candidacy candidates}.
+     */
     private long removalVersion;
 
     private volatile String alarm = "";
@@ -43,12 +52,12 @@ final class Leadership {
         this.serving = new Serving(shared, this, replica);
     }
 
-    /** Runs a queue in epoch 0. On the catalog's loop. */
+    /** Runs a queue that is not replicated (epoch 0). Call it on the catalog's loop. */
     void serveUnreplicated() {
         serving.startUnreplicated();
     }
 
-    /** Follows a set that names this node as the leader. */
+    /** Applies a replica set that names this node as the leader. */
     void adopt(ReplicaSet next) {
         ReplicaSet before = set;
         set = next;
@@ -87,7 +96,10 @@ final class Leadership {
         return !next.inSync().containsAll(before.inSync()) || !next.candidates().containsAll(before.candidates());
     }
 
-    /** Another node leads, or the replica is dropped. What waits for safety is never released. */
+    /**
+     * Stops leading, because another node leads or the replica is dropped. Actions that wait for records to become safe
+     * never run.
+     */
     void end() {
         hasEnded = true;
         serving.stop();
@@ -119,8 +131,8 @@ final class Leadership {
     }
 
     /**
-     * No replica can read a message. If its confirm is still pending, the queue restarts, so that the publisher gets no
-     * confirm for it.
+     * Handles a message that no replica can read. If its confirm is still pending, the queue restarts, so that the
+     * publisher gets no confirm for it.
      */
     void lost(long position) {
         if (set != null && position >= set.firstPosition() && position > safety().safePosition()) {
@@ -171,7 +183,7 @@ final class Leadership {
         return replica.log();
     }
 
-    /** Any thread. The array must not be changed. */
+    /** The followers' sessions. Any thread may call it, and must not change the array. */
     FollowerSession[] sessions() {
         return sessions;
     }
@@ -198,8 +210,8 @@ final class Leadership {
     }
 
     /**
-     * Rule 1: with fewer replicas in sync than the minimum, nothing is safe. Rule 4: a replica counts only when it has flushed the last
-     * removal. Rule 10: nothing is safe while there are candidates.
+     * Whether records may become safe. That needs the minimum of replicas in sync (rule 1), each of which has flushed
+     * the last removal from the set (rule 4), and no {@linkplain Candidacy candidates} (rule 10).
      */
     boolean mayConfirm() {
         ReplicaSet current = set;

@@ -11,14 +11,17 @@ import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** This node's replica of one queue: its log in the store, and its role. On the queue's loop, unless stated. */
+/**
+ * This node's replica of one queue: its log in the store, and its role. It runs on the queue's loop, unless a comment
+ * says otherwise.
+ */
 final class LocalReplica implements LogListener {
     private final ReplicaLoop shared;
     private final QueueRecord queue;
     private final long storeId;
     private final ReplicaLog log;
 
-    /** The newest set that is flushed. */
+    /** The newest replica set that this node's catalog has flushed. */
     private @Nullable ReplicaSet set;
 
     private long newestEpoch;
@@ -62,13 +65,16 @@ final class LocalReplica implements LogListener {
         return log;
     }
 
-    /** A ticket for a load that no earlier leadership has used. */
+    /** A new id for a load from the store, which no earlier leadership has used. */
     int nextTicket() {
         lastTicket = (lastTicket + 1) & Integer.MAX_VALUE;
         return lastTicket;
     }
 
-    /** The catalog has applied a set and may not have flushed it. That is enough to end a role, though not to begin one. */
+    /**
+     * Stops leading or following if a replica set requires it. The catalog may not have flushed the set yet, so no new
+     * role begins.
+     */
     void learn(ReplicaSet applied) {
         newestEpoch = Math.max(newestEpoch, applied.epoch());
         if (!mayLead(applied)) {
@@ -79,7 +85,7 @@ final class LocalReplica implements LogListener {
         }
     }
 
-    /** Takes the role that a flushed set gives this replica. */
+    /** Becomes the leader or a follower, as a flushed replica set says. */
     void adopt(ReplicaSet flushed, boolean hasStarted) {
         if (isDropped || flushed.epoch() < newestEpoch) {
             return;
@@ -107,8 +113,9 @@ final class LocalReplica implements LogListener {
     }
 
     /**
-     * Rule 3: after a restart a leader needs a new epoch, unless it is the only replica. One that began alone continues if a replica
-     * is added first, since that accepts no session before the new epoch.
+     * Whether a replica set lets this node lead. After a restart a leader needs a new epoch, unless it is the only
+     * replica (rule 3). A leader that restarted alone continues if a replica is added meanwhile, since the new replica
+     * accepts no session before the new epoch.
      */
     private boolean mayLead(ReplicaSet known) {
         Incarnation self = shared.node.incarnation();
@@ -119,7 +126,7 @@ final class LocalReplica implements LogListener {
         return known.hasLeader() && (known.leader().equals(self) || restartsAlone);
     }
 
-    /** Follows a leader if the session is for the flushed set, and returns whether it is. */
+    /** Follows a leader if its session matches the flushed replica set, and returns whether it does. */
     boolean follow(FollowerLane.Session session) {
         if (set == null || !hasNodeStarted || set.epoch() < newestEpoch || !session.matches(set)) {
             return false;
@@ -203,7 +210,10 @@ final class LocalReplica implements LogListener {
         }
     }
 
-    /** A follower ends its session: the leader then compares again, and sends the message. */
+    /**
+     * Repairs a damaged message. A leader fetches it from a follower. A follower ends its session, so that the leader
+     * compares the replicas again and sends the message.
+     */
     @Override
     public void damaged(long position) {
         Leadership current = leadership;

@@ -7,7 +7,10 @@ import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 
-/** A leader's requests to the catalog for one queue. Only one can succeed per version of the set, so one is in flight at a time. */
+/**
+ * A leader's requests to the catalog for one queue. Only one can succeed per version of the replica set, so one is in
+ * flight at a time.
+ */
 final class Proposals {
     private static final long RETRY_MILLIS = 500;
 
@@ -15,7 +18,7 @@ final class Proposals {
     private final Leadership leadership;
     private final QueueRecord queue;
 
-    /** The version that the last request named. */
+    /** The version of the replica set that the last request named. */
     private long version = -1;
 
     /** The last version for which a request timed out, and so may still be granted after a later one was refused. */
@@ -34,7 +37,11 @@ final class Proposals {
         propose(set, kind, node, Long.MAX_VALUE, () -> {});
     }
 
-    /** @param refused runs if the catalog has decided against the request */
+    /**
+     * Proposes a change of the replica set, unless a request is in flight.
+     *
+     * @param refused runs if the catalog has rejected the request
+     */
     void propose(ReplicaSet set, Kind kind, NodeId node, long seen, Runnable refused) {
         leadership.reviewSoon();
         if ((version == set.version() && shared.loop.nowMillis() < retryAtMillis)

@@ -19,20 +19,20 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /** The records of a replication lane. Each is a type (1 byte), a session (4; 0 for the whole lane) and its fields. */
 final class Protocol {
-    /** From the leader. The ordinal is the type, so new ones go last. */
+    /** The records from the leader. The ordinal is the type, so new ones go last. */
     enum Request {
         /** Opens a session for one queue: its id, the epoch, and the follower's store id and generation. */
         BEGIN,
         END,
-        /** A message. */
+        /** Stores a message. */
         PUT,
-        /** A message that was annotated. */
+        /** Replaces a message that was annotated. */
         REPLACE,
-        /** A position. */
+        /** Deletes the message at a position. */
         DELETE,
-        /** A first and a last position. */
+        /** Deletes the messages from a first to a last position. */
         DELETE_RANGE,
-        /** A position, and its delivery count and death. */
+        /** Sets the delivery count and the death reason of the message at a position. */
         STATE,
         /** Asks for the message at a position. */
         FETCH,
@@ -40,21 +40,24 @@ final class Protocol {
         MARK,
         /** Retired; it keeps the later codes in place. */
         PING,
-        /** An elastic queue's assignment table. */
+        /** Stores an elastic queue's table of bucket assignments. */
         TABLE,
-        /** An epoch and a step: the follower has been sent all that the leader had written by then. */
+        /**
+         * Stores the leader's epoch and commit counter: the follower has been sent all that the leader had written by
+         * then.
+         */
         PROGRESS
     }
 
-    /** From the follower. The ordinal is the type, so new ones go last. */
+    /** The records from the follower. The ordinal is the type, so new ones go last. */
     enum Response {
         /** How many loops the follower has. */
         HELLO,
-        /** Accepts a session: what the replica holds. */
+        /** Accepts a session, and lists the messages that the replica holds. */
         INVENTORY,
         /** The follower ignores the session's further records. */
         ENDED,
-        /** Repeats a mark, once all records before it are flushed. */
+        /** Answers a {@link Request#MARK} with the same offset, once all records before it are flushed. */
         HAVE,
         /** Whether the follower is low on disk space. */
         FULL,

@@ -52,7 +52,7 @@ final class ReplicaLoop {
 
     final Set<FollowerLane> incoming = new LinkedHashSet<>();
 
-    /** How many loops each follower has, as its newest lane said. */
+    /** How many loops each follower has, as reported on its newest lane. */
     final Map<NodeId, Integer> loopCounts = new HashMap<>();
 
     private record Destination(NodeId node, int loop) {}
@@ -129,7 +129,10 @@ final class ReplicaLoop {
         return isDiskFull;
     }
 
-    /** A queue whose messages all pass straight to consumers writes nothing, and yet uses up its epoch's positions. */
+    /**
+     * Periodically reviews all replicas and forgets departed nodes. A queue whose messages all pass straight to
+     * consumers is otherwise never reviewed, and yet uses up its epoch's positions.
+     */
     private void sweep() {
         List.copyOf(replicas.values()).forEach(LocalReplica::review);
         forgetDeparted();
@@ -182,8 +185,8 @@ final class ReplicaLoop {
     }
 
     /**
-     * A clock that stands still while this loop is paused or starved, for judging other replicas: their answers may be waiting unread.
-     * It keeps pace with real time only while each review reads it.
+     * A clock for judging whether other replicas are slow. It stands still while this loop is paused or starved, since
+     * their answers may be waiting unread. It keeps pace with real time only if it is read at least once per review.
      */
     long runningMillis() {
         long now = loop.nowMillis();
@@ -192,7 +195,10 @@ final class ReplicaLoop {
         return runningMillis;
     }
 
-    /** A slow node falls out of sync for thousands of queues at once, so only the first is logged. */
+    /**
+     * Warns that a follower is slow, at most once per interval: a slow node falls out of sync for thousands of queues
+     * at once.
+     */
     void logSlow(Leadership queue, NodeId follower) {
         Long last = loggedSlowMillis.get(follower);
         if (last == null || loop.nowMillis() - last >= LOG_MILLIS) {

@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Runs this node's replicas: opens, hands over and drops them as the catalog changes. On the catalog's loop, unless stated. */
 public final class Replicas implements ReplicationStatus {
-    /** In bytes per second. */
+    /** The default limit of catch-up traffic, in bytes per second. */
     public static final long DEFAULT_CATCH_UP_RATE = 100_000_000;
 
     private static final long START_POLL_MILLIS = 20;
@@ -32,15 +32,15 @@ public final class Replicas implements ReplicationStatus {
     private final ReplicationCounters counters = new ReplicationCounters();
     private final CatchUpRate catchUpRate = new CatchUpRate();
 
-    /** By queue id. Any thread may read. */
+    /** This node's replicas, by queue id. Any thread may read them. */
     private final Map<Long, LocalReplica> replicas = new ConcurrentHashMap<>();
 
-    /** What replicas are to do once the catalog's journal is flushed (rule 6). */
+    /** The actions of replicas that wait until the catalog's journal is flushed (rule 6). */
     private List<Runnable> afterFlush = new ArrayList<>();
 
     private boolean isAwaitingStart;
 
-    /** Accepts lanes from leaders at once; replicas follow when the catalog says so. */
+    /** Starts to accept lanes from leaders. A replica follows a leader only once the catalog names it. */
     public Replicas(QueueContext node, List<MessageFormat> formats, Links links) {
         this.node = node;
         this.catalogLoop = node.commands().loop();
@@ -57,12 +57,18 @@ public final class Replicas implements ReplicationStatus {
         catchUpRate.limit(bytesPerSecond);
     }
 
-    /** Takes the failure detector's verdict. A leader stops serving while too few of its followers respond. */
+    /**
+     * Sets the nodes that the failure detector finds unresponsive. A leader stops serving while too few of its
+     * followers respond.
+     */
     public void setUnresponsive(Set<NodeId> nodes) {
         loops.forEach(shared -> catalogLoop.send(shared.loop, shared::setUnresponsive, nodes));
     }
 
-    /** A queue is new, or has other replicas or another leader. A queue in epoch 0 runs when this returns. */
+    /**
+     * Opens, updates or drops this node's replica of a queue that is new, or whose replicas or leader have changed. A
+     * queue that is not replicated is running when this returns.
+     */
     public void update(QueueRecord queue) {
         ReplicaSet set = queue.replicas();
         long storeId = storeIdHere(queue);
@@ -101,7 +107,10 @@ public final class Replicas implements ReplicationStatus {
         return isHere(queue, site) ? site.id() : -1;
     }
 
-    /** A queue that does not survive a restart has ended with the incarnation that it was on. */
+    /**
+     * Whether a queue's location is this node. A queue that does not survive a restart must also be from this
+     * incarnation.
+     */
     private boolean isHere(QueueRecord queue, QueueSite site) {
         return queue.isRecoverable()
                 ? site.node().node().equals(node.incarnation().node())
@@ -115,7 +124,7 @@ public final class Replicas implements ReplicationStatus {
         return replica;
     }
 
-    /** A queue was deleted. */
+    /** Drops this node's replica of a deleted queue. */
     public void deleted(QueueRecord queue) {
         LocalReplica replica = replicas.remove(queue.id());
         if (replica != null) {
@@ -143,7 +152,10 @@ public final class Replicas implements ReplicationStatus {
         }
     }
 
-    /** Each action is submitted singly, so that a loop serves its links and clients while it starts thousands of replicas. */
+    /**
+     * Runs an action on a replica's loop once the catalog is flushed. Each action is a task of its own, so that a loop
+     * serves its links and clients while it starts thousands of replicas.
+     */
     private void afterFlush(LocalReplica replica, Runnable action) {
         if (afterFlush.isEmpty()) {
             catalogLoop.send(catalogLoop, Replicas::flushCatalog, this);

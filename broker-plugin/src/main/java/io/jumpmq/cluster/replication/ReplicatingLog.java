@@ -23,7 +23,7 @@ final class ReplicatingLog implements MessageLog {
     private final LocalReplica replica;
     private final ReplicaLog local;
 
-    /** The tickets of the running queue's loads, by the tickets that the store was given. */
+    /** The queue's id for each load in progress, by the id that the store was given. */
     private final Map<Integer, Integer> loads = new HashMap<>(0);
 
     private @Nullable LogListener queue;
@@ -53,7 +53,7 @@ final class ReplicatingLog implements MessageLog {
         isReplicating = on;
     }
 
-    /** The local store has flushed the messages up to here. */
+    /** Handles the local flush of the messages up to a position. Without replication, that makes them safe. */
     void flushed(long position) {
         if (!isReplicating) {
             safe(position);
@@ -133,7 +133,10 @@ final class ReplicatingLog implements MessageLog {
         }
     }
 
-    /** Rule 10: ends a commit's records with a step that is higher than all before it, on every replica that has those records. */
+    /**
+     * Stores a rising commit counter on every replica that has this commit's records. An election after restarts picks
+     * the replica with the highest one (rule 10).
+     */
     void saveProgress() {
         if (leadership.isQuorum() && leadership.sessions().length > 0) {
             local.saveProgress(leadership.epoch(), ++step);
@@ -143,7 +146,10 @@ final class ReplicatingLog implements MessageLog {
         }
     }
 
-    /** Each replica deletes itself when its node's catalog applies the deletion: {@link LocalReplica#drop}. */
+    /**
+     * Does nothing: each replica deletes itself when its node's catalog applies the deletion. See {@link
+     * LocalReplica#drop}.
+     */
     @Override
     public void deleteQueue() {}
 
@@ -176,7 +182,7 @@ final class ReplicatingLog implements MessageLog {
         return own;
     }
 
-    /** The queue waits while other replicas are asked for what cannot be read here. */
+    /** Passes the result of a load to the queue, after fetching any unreadable messages from other replicas. */
     void loaded(Loaded loaded) {
         if (loaded.unreadable().isEmpty() || !loads.containsKey(loaded.ticket())) {
             answer(loaded);

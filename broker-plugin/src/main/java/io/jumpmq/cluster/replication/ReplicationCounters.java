@@ -3,7 +3,7 @@ package io.jumpmq.cluster.replication;
 import io.jumpmq.broker.runtime.ReplicationStatus;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The counters behind {@link ReplicationStatus.Totals}. Any thread. */
+/** The counters behind {@link ReplicationStatus.Totals}. Thread-safe. */
 final class ReplicationCounters {
     final LongAdder leaderChanges = new LongAdder();
     final LongAdder removals = new LongAdder();

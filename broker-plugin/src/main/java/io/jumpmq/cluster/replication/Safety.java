@@ -8,16 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a leader's records are safe (rule 1). Each commit of something awaited ends with a mark, and each replica
- * reports the last mark that it has flushed.
+ * Decides when a leader's records are safe (rule 1 of {@code docs/decisions/0012-replication.md}). Each commit that a
+ * confirm or an action waits for ends with a numbered <i>mark</i>, and each replica reports the last mark that it has
+ * flushed.
  */
 final class Safety {
     /**
      * The end of one commit's records.
      *
-     * @param position of the last persistent message so far
+     * @param position the position of the last persistent message so far
      * @param bytes the size of all messages so far
-     * @param millis by {@link ReplicaLoop#runningMillis}
+     * @param millis the time of the commit, by {@link ReplicaLoop#runningMillis}
      */
     record Mark(long number, long position, long bytes, long millis, long nanos, List<Runnable> waiting) {}
 
@@ -52,7 +53,7 @@ final class Safety {
         }
     }
 
-    /** The queue waits for its messages up to this position. */
+    /** Requests a commit, and reports to the queue when its messages up to this position are safe. */
     void appendedUpTo(long last) {
         position = Math.max(position, last);
         lastAwaited = lastMark + 1;
@@ -74,7 +75,7 @@ final class Safety {
         shared.commits.request();
     }
 
-    /** The queue has written to its log since the last commit. */
+    /** Includes the queue in the next commit, because it has written to its log. */
     void written() {
         if (!awaitsCommit) {
             awaitsCommit = true;
@@ -82,7 +83,7 @@ final class Safety {
         }
     }
 
-    /** Ends a commit's records, on all replicas. Returns their mark, or null if none of them is awaited. */
+    /** Ends a commit's records on all replicas. Returns their mark, or null if nothing waits for them. */
     @Nullable Mark commit(long nanos) {
         awaitsCommit = false;
         leadership.log().saveProgress();
@@ -108,7 +109,10 @@ final class Safety {
         advance();
     }
 
-    /** Releases what has become safe. To be called when a replica has flushed, or the awaited ones have changed. */
+    /**
+     * Confirms the messages that have become safe, and runs the actions that wait for them. Call it when a replica has
+     * flushed, or the set of awaited followers has changed.
+     */
     void advance() {
         long flushed = leadership.mayConfirm() ? flushedHere : 0;
         for (FollowerSession follower : leadership.sessions()) {
@@ -164,7 +168,7 @@ final class Safety {
         return unsafe.peek();
     }
 
-    /** Any thread; the numbers may be a moment old. */
+    /** The numbers of safe and pending commits. Any thread may call it; they may be slightly stale. */
     ReplicationStatus.Batches batches() {
         long committed = safe;
         return new ReplicationStatus.Batches(committed, Math.max(0, lastMark - committed));

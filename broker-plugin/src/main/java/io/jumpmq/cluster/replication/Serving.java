@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the queue itself on a leader's log: starts it from the store, and stops it while the leader cannot serve. */
 final class Serving {
-    /** Rule 9: a leader asks for a new epoch when this many positions are left, and stops when a sixteenth of them is. */
+    /**
+     * A leader asks for a new epoch when this many of the epoch's positions are left, and stops when a sixteenth of
+     * that is left (rule 9).
+     */
     private static final long RESERVE_POSITIONS = 1L << 35;
 
     private final ReplicaLoop shared;
@@ -22,13 +25,16 @@ final class Serving {
     private boolean hasStarted;
     private boolean hasResigned;
 
-    /** Positions up to here may have been delivered; null: the store knows. */
+    /** The messages up to this position may have been delivered; null if the store's own record of that applies. */
     private @Nullable Long seen;
 
-    /** A position above all that an earlier run of the queue has assigned. */
+    /** A position above all that the queue assigned before it was last stopped. */
     private long nextPosition;
 
-    /** The queue starts only in a later epoch than this: an earlier run has proposed its deletion, which could discard new messages. */
+    /**
+     * The queue restarts only in a later epoch than this. It proposed its own deletion in this epoch, and that proposal
+     * could discard new messages.
+     */
     private long fencedEpoch = -1;
 
     private boolean awaitsOrigins;
@@ -96,12 +102,15 @@ final class Serving {
         }
     }
 
-    /** A holding queue releases all overdue messages at its start, so it waits until their deletion can become safe. */
+    /**
+     * Whether the queue may start. The internal queue of a delayed exchange releases all overdue messages at its start,
+     * so it waits until their deletion can become safe.
+     */
     private boolean mayStart() {
         return !replica.queue().isHolding() || leadership.mayConfirm();
     }
 
-    /** A leader that reaches too few replicas stops serving, since another one may lead by now. */
+    /** Whether this leader reaches too few replicas. It then stops serving, since another replica may lead by now. */
     private boolean isCutOff(ReplicaSet current) {
         int reached = 1;
         for (FollowerSession follower : leadership.sessions()) {
@@ -111,8 +120,9 @@ final class Serving {
     }
 
     /**
-     * A holding queue first waits for the answers to the messages that it has released, which its next start would release again. It has no
-     * consumers that another leader could be waiting for.
+     * Stops the queue. The internal queue of a delayed exchange first waits for the confirms of the messages that it
+     * has released, which its next start would release again. It has no consumers that another leader could be waiting
+     * for.
      */
     private void stopWhenForwarded() {
         if (replica.queue().isHolding() && isRunning() && !pauseDeadLetters()) {
@@ -122,7 +132,10 @@ final class Serving {
         }
     }
 
-    /** Messages that are known to be damaged are healed first, so that the queue has them in their places. */
+    /**
+     * Starts the queue from the store. Messages that are known to be damaged are repaired first, so that they keep
+     * their order.
+     */
     private void start() {
         QueueLeader created = create();
         if (shared.node.store().damaged(replica.storeId()) == 0) {
@@ -154,7 +167,10 @@ final class Serving {
         return queue != null && hasStarted && !hasResigned;
     }
 
-    /** Whether the queue may stop for a hand-over: by then, all nodes must keep what they would have to send again. */
+    /**
+     * Whether the queue may stop for a leader transfer. All origins must have resumed first, so that they keep what
+     * they may have to resend.
+     */
     boolean mayResign() {
         QueueLeader running = queue;
         if (running == null || !isRunning() || running.mayBeDeleted()) {
@@ -171,20 +187,23 @@ final class Serving {
         return Objects.requireNonNull(queue).pauseDeadLetters();
     }
 
-    /** Stops the queue for a hand-over, and returns the position up to which it may have delivered. Confirms still follow. */
+    /**
+     * Stops the queue for a leader transfer, and returns the position up to which it may have delivered. Pending
+     * confirms are still sent.
+     */
     long resign() {
         hasResigned = true;
         return Objects.requireNonNull(queue).resign();
     }
 
-    /** The hand-over has failed: the next review starts the queue again. */
+    /** Lets the next review start the queue again, because the leader transfer has failed. */
     void resume(long delivered) {
         stop();
         seen = delivered;
         leadership.reviewSoon();
     }
 
-    /** Stops the queue and fails what waits for it. The log keeps the messages. */
+    /** Stops the queue and fails its pending operations. The log keeps the messages. */
     void stop() {
         QueueLeader running = queue;
         if (running == null) {

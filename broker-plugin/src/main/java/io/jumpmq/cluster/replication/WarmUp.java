@@ -4,9 +4,12 @@ import io.jumpmq.broker.queue.stored.Inventory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
-/** Compares two replicas ahead of time, so that the first failover does not wait for the JVM to load the bitmap library. */
+/**
+ * Compares two dummy replicas in advance, so that the first failover does not wait for the JVM to load the bitmap
+ * library.
+ */
 public final class WarmUp {
-    /** Enough for each of the library's three representations. */
+    /** Enough positions to use each of the library's three container types. */
     private static final int POSITIONS = 5_000;
 
     private WarmUp() {}

@@ -14,12 +14,15 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what a node records of its catalog into {@link LogEntry entries} for routers, and keeps the newest. */
+/**
+ * Turns the changes that a node records in its catalog into {@link LogEntry entries} for routers, and keeps the newest
+ * entries.
+ */
 public final class CatalogFeed implements CatalogRecorder {
-    /** A router that is further behind gets a snapshot. */
+    /** The size of the entries that are kept. A router that is further behind gets a snapshot. */
     private static final int HISTORY_BYTES = 2 << 20;
 
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    @SuppressWarnings("ArrayRecordComponent") // The records are never compared.
     private record Kept(long previous, long index, byte[] encoded) {}
 
     private final CatalogRecorder recorder;
@@ -35,7 +38,7 @@ public final class CatalogFeed implements CatalogRecorder {
      */
     private long index;
 
-    /** A feed that passes all calls on. */
+    /** Creates a feed that forwards all calls to this recorder. */
     public CatalogFeed(CatalogRecorder recorder) {
         this.recorder = recorder;
     }
@@ -54,7 +57,7 @@ public final class CatalogFeed implements CatalogRecorder {
         return isRecorded;
     }
 
-    /** The log has been applied up to this index. */
+    /** Publishes the changes since the last call as one entry, because the log has been applied up to this index. */
     public void applied(long newIndex) {
         routeChanges.applied(newIndex);
         if (index > 0 && endpoint != null && endpoint.hasPeers()) {
@@ -74,7 +77,7 @@ public final class CatalogFeed implements CatalogRecorder {
         }
     }
 
-    /** Whether the catalog is exactly that of {@link #index}. */
+    /** Whether the catalog is exactly as of {@link #index}, with no entry partly applied. */
     boolean isWhole() {
         return index > 0 && pending.isEmpty();
     }

@@ -12,14 +12,17 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies the entries of the cluster's log to a router's catalog, in order, whether gossip or the uplink brings them. */
+/**
+ * Applies the entries of the cluster's log to a router's catalog, in order, whether they arrive by gossip or over the
+ * uplink.
+ */
 final class CatalogFollower {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
     /**
-     * How far the catalog has come.
+     * How much of the log the catalog has applied.
      *
-     * @param index 0 while it needs a snapshot
+     * @param index the last applied index; 0 while the catalog needs a snapshot
      * @param isChangingRoutes whether an entry or a snapshot that changes a route is partly applied
      */
     record Progress(long index, boolean isChangingRoutes) {}
@@ -29,7 +32,11 @@ final class CatalogFollower {
     private UnaryOperator<Change> translation = UnaryOperator.identity();
     private volatile Progress progress = new Progress(0, false);
 
-    /** @param applied receives each entry, and each snapshot as one whose previous index is 0 */
+    /**
+     * Creates a follower that needs a snapshot first.
+     *
+     * @param applied receives each entry; a snapshot is an entry whose previous index is 0
+     */
     CatalogFollower(CatalogLog.Machine machine, Consumer<LogEntry> applied) {
         this.machine = machine;
         this.applied = applied;
@@ -44,7 +51,7 @@ final class CatalogFollower {
         return progress.index;
     }
 
-    /** See {@link ConnectionLease#toRouter}. */
+    /** Sets the translation of each change before it is applied: see {@link ConnectionLease#toRouter}. */
     void translateBy(UnaryOperator<Change> newTranslation) {
         translation = newTranslation;
     }

@@ -6,16 +6,16 @@ import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 
 /**
- * A range of a node's connection numbers, lent to one uplink. In the cluster's catalog a router's clients are connections of
- * that node. So their queues live there, and their exclusive queues end by the node's own rules when the uplink or the node
- * is lost.
+ * A range of a node's connection numbers, lent to one router's {@link Uplink}. In the cluster's catalog a router's
+ * clients are connections of that node. So their queues are placed on that node, and their exclusive queues are deleted
+ * like those of its own clients when the uplink or the node is lost.
  *
- * @param number from 1; the node's own connections have 0
+ * @param number the lease's number, from 1; the node's own connections have 0
  */
 record ConnectionLease(Incarnation node, long number) {
     private static final int CONNECTION_BITS = 40;
 
-    /** The numbers that a connection id has room for. */
+    /** The highest lease number that fits in a connection id. */
     static final long MAX_NUMBER = (1L << (Long.SIZE - 1 - CONNECTION_BITS)) - 1;
 
     static long numberOf(ConnectionId connection) {
@@ -26,7 +26,7 @@ record ConnectionLease(Incarnation node, long number) {
         return new ConnectionId(node, number << CONNECTION_BITS | own.number());
     }
 
-    /** A router's command as the node's catalog needs it. */
+    /** Translates the connection id in a router's command into the leased one. */
     Command toNode(Command command) {
         if (command instanceof Command.DeclareQueue queue) {
             return new Command.DeclareQueue(
@@ -71,7 +71,9 @@ record ConnectionLease(Incarnation node, long number) {
         return command;
     }
 
-    /** A change as the router's catalog needs it, where its own connections own their exclusive queues. */
+    /**
+     * Translates the owner of an exclusive queue back into the router's own connection id, if it is from this lease.
+     */
     Change toRouter(Change change, Incarnation router) {
         if (change instanceof Change.QueueDeclared queue) {
             ConnectionId owner = queue.owner();

@@ -7,14 +7,17 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Tells a router's cut link from a node's failure. A router does not judge nodes: it compares the cluster's verdict
- * with its own lanes. On the catalog's loop.
+ * Detects that a router's link to a running node is broken. A router has no failure detector: it compares the nodes
+ * that the cluster lists as up with its own lanes. It runs on the catalog's loop.
  */
 final class CutLinks {
     /** A router may need this long to connect to a node that has returned. */
     private static final long RETURN_MILLIS = 4_000;
 
-    /** By then a lane that was reset has reopened, and the cluster has noticed a killed node. */
+    /**
+     * A lane must be missing for this long. By then one that was reset has reopened, and the cluster has noticed a
+     * killed node.
+     */
     private static final long CONFIRM_MILLIS = 900;
 
     private final Map<Member, Long> upSinceMillis = new HashMap<>();
@@ -22,10 +25,10 @@ final class CutLinks {
     private volatile String fault = "";
 
     /**
-     * Takes the result of a sync.
+     * Updates the fault from the node states that the uplink has just reported.
      *
-     * @param up the nodes that the cluster has as up
-     * @param isMissed whether a node runs queues, and this router has no lane to it
+     * @param up the nodes that the cluster lists as up
+     * @param isMissed whether a node leads queues, and this router has no lane to it
      */
     void update(long sentMillis, List<Member> up, Predicate<Member> isMissed) {
         List<Member> missed = up.stream().filter(isMissed).toList();

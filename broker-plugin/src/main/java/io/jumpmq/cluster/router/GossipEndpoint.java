@@ -32,14 +32,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Runs the gossip core with a socket and timers. Its one topic has one stream: the entries of the cluster's log. */
+/**
+ * Runs {@link Gossip} with a socket and timers. It broadcasts one topic with one stream: the entries of the cluster's
+ * log.
+ */
 final class GossipEndpoint implements GossipOutput {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final int CATALOG_TOPIC = 1;
     private static final long LOG_STREAM = 0;
     private static final long LEAVE_MILLIS = 1_000;
 
-    /** Stands for an entry that routers must fetch from a node, such as one that does not fit a datagram. */
+    /** The placeholder for an entry that routers must fetch from a node, such as one that does not fit a datagram. */
     private static final byte[] FETCH = {};
 
     private final Loop loop;
@@ -90,7 +93,7 @@ final class GossipEndpoint implements GossipOutput {
         return gossip;
     }
 
-    /** Whether it has ever known another member. Until then the cluster has no routers. */
+    /** Whether this endpoint has ever known another gossip member. Until then the cluster has no routers. */
     boolean hasPeers() {
         return hasPeers;
     }
@@ -118,7 +121,7 @@ final class GossipEndpoint implements GossipOutput {
         socket.close();
     }
 
-    /** Spreads an entry, unless it is known here. Members that do not get it fetch it from a node. */
+    /** Broadcasts an entry, unless it is already known here. Members that do not get it fetch it from a node. */
     void publish(LogEntry entry) {
         byte[] payload = entry.encode();
         boolean mustBeFetched =
@@ -200,7 +203,10 @@ final class GossipEndpoint implements GossipOutput {
                 .toList();
     }
 
-    /** Whether a router is one of the {@link OlderRouters}. Builds between two releases carry the earlier version. */
+    /**
+     * Whether a router is one of the {@link OlderRouters}. One with this process's own version is not, because builds
+     * between two releases report the earlier release's version.
+     */
     boolean isOlder(Member member) {
         RouterIdentity router = RouterIdentity.of(member);
         return router != null
@@ -208,7 +214,7 @@ final class GossipEndpoint implements GossipOutput {
                 && !router.version().equals(version);
     }
 
-    /** The name of an older router that is up. On the loop. */
+    /** The name of an older router that is up. Call it on the catalog's loop. */
     Optional<String> olderRouter() {
         return olderRouters.values().stream().findFirst();
     }

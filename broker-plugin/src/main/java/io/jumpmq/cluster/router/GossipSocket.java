@@ -32,7 +32,11 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
     private static final long RESOLVE_MILLIS = 10_000;
     private static final int RECEIVE_BUFFER_BYTES = 1 << 20;
 
-    /** @param address null while the first lookup runs, and if it has failed */
+    /**
+     * The cached result of a host lookup.
+     *
+     * @param address null while the first lookup runs, and if it has failed
+     */
     private record Resolved(@Nullable InetAddress address, long millis) {}
 
     private final Loop loop;
@@ -93,7 +97,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
         }
     }
 
-    /** A name is looked up on another thread, and its last address serves meanwhile. */
+    /** Returns a host's last known address, or null. Names are looked up in the background. */
     private @Nullable InetAddress resolve(String host) {
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
         if (literal != null) {
@@ -115,7 +119,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
         }
     }
 
-    /** It blocks, so do not call it on a loop. */
+    /** Closes the socket. It blocks, so do not call it on a loop. */
     void close() {
         Channel open = channel;
         if (open != null) {

@@ -10,10 +10,12 @@ import java.util.List;
 /**
  * What one entry of the cluster's log has changed in the catalog.
  *
- * @param previous the entry whose catalog the changes apply to; entries in between have changed nothing
+ * @param previous the index of the entry that these changes follow; entries in between have changed nothing
  */
 record LogEntry(long previous, long index, List<Change> changes) {
-    /** Routers decide no entry of the log, so they need none of the records that track it. */
+    /**
+     * Whether routers need a change. They evaluate no requests, so they need none of the records that track the log.
+     */
     static boolean isForRouters(Change change) {
         return !(change instanceof Change.LogApplied || change instanceof Change.RequestDecided);
     }

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The log entry that last changed each exchange's routes. Exchanges share slots by hash, which bounds the memory; an answer
- * may therefore be too new, but never too old. The catalog's loop writes, and any thread reads.
+ * Tracks the index of the log entry that last changed each exchange's routes. Exchanges share slots by hash, which
+ * bounds the memory; an index may therefore be too new, but never too old. The catalog's loop writes, and any thread
+ * reads.
  */
 final class RouteChanges {
     private static final int SLOTS = 1024;
@@ -20,7 +21,10 @@ final class RouteChanges {
 
     private volatile long newest;
 
-    /** Entries before this process's first one may have changed any route. */
+    /**
+     * Starts with all routes marked as changed, because entries before this process's first one may have changed any of
+     * them.
+     */
     RouteChanges() {
         changing.set(0, SLOTS);
         stamp(Long.MAX_VALUE);
@@ -55,7 +59,10 @@ final class RouteChanges {
         return Math.floorMod(exchange.hashCode(), SLOTS);
     }
 
-    /** Called before changes are applied. Until {@link #applied}, their exchanges are newer than any router. */
+    /**
+     * Marks the exchanges that these changes are about to affect. Until {@link #applied}, every router's routes through
+     * them count as outdated.
+     */
     void applying(List<Change> changes) {
         changes.forEach(change -> mark(change, changing));
         stamp(Long.MAX_VALUE);

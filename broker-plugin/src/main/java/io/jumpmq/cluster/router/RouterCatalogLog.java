@@ -40,7 +40,10 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final CompletableFuture<@Nullable Void> firstConnection = new CompletableFuture<>();
 
-    /** The connections that have declared an exclusive queue under the current lease. Only they need to be released. */
+    /**
+     * The connections that have declared an exclusive queue over the current uplink. Only their closing must be
+     * reported to the node.
+     */
     private final Set<ConnectionId> owners = new HashSet<>();
 
     private @Nullable Machine machine;
@@ -48,7 +51,11 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     private volatile @Nullable Uplink uplink;
     private @Nullable ConnectionLease lease;
 
-    /** @param clock the time of the loops, for any thread */
+    /**
+     * Creates a log that has no uplink yet.
+     *
+     * @param clock the same time as the loops', but readable from any thread
+     */
     RouterCatalogLog(Loop loop, LongSupplier clock) {
         this.clock = clock;
         this.loop = loop;
@@ -166,7 +173,10 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
                                 answer.accept(List.of(new Outcome.Unknown("this router lost its link to " + reason))));
     }
 
-    /** Fetches what a node has applied by now, through another node if the uplink is lost. False if the router is cut off. */
+    /**
+     * Fetches all entries that a node has applied by now, through another node if the uplink is lost. It answers false
+     * if the router is cut off.
+     */
     void catchUp(Consumer<Boolean> done) {
         whenConnected(
                 current -> Objects.requireNonNull(uplink)

@@ -31,7 +31,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What a node does for routers: it introduces them, accepts their uplinks, and feeds the catalog's changes into gossip. */
+/**
+ * A node's service for routers: it tells them the cluster's id and members, accepts their uplinks, and broadcasts the
+ * catalog's changes by gossip.
+ */
 public final class RouterHost implements Routers, AutoCloseable {
     private static final long FRESH_MILLIS = 3 * Uplink.SYNC_MILLIS;
     private static final long AWAIT_NODES_MILLIS = 3_000;
@@ -52,7 +55,7 @@ public final class RouterHost implements Routers, AutoCloseable {
 
     private long lastLease;
 
-    /** Serves routers from now on. On the starting thread, once the node is a member of its cluster. */
+    /** Starts to serve routers. Call it on the startup thread, once the node is a member of its cluster. */
     public RouterHost(
             RouterWiring wiring,
             UUID clusterId,
@@ -110,7 +113,7 @@ public final class RouterHost implements Routers, AutoCloseable {
         heard.keySet().removeIf(id -> endpoint.gossip().member(id) == null);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // It always completes.
+    @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
     void awaitNodes(Receiver<List<String>> behind) {
         cluster.awaitApplied(feed.index(), AWAIT_NODES_MILLIS).thenAccept(names -> loop.submit(behind, names));
     }
@@ -131,10 +134,10 @@ public final class RouterHost implements Routers, AutoCloseable {
     }
 
     /**
-     * A node's own connections, and those of routers under its {@linkplain ConnectionLease leases}. A router's client counts as
-     * open while its uplink is; to close it, the node closes the uplink.
+     * Combines a node's own connections with those of routers' clients under its {@linkplain ConnectionLease leases}. A
+     * router's client counts as open while its uplink is; to close it, the node closes the uplink.
      *
-     * @param host null while the node is starting
+     * @param host supplies null while the node is starting
      */
     public static ClientConnections withLeased(ClientConnections own, Supplier<@Nullable RouterHost> host) {
         return new ClientConnections() {
@@ -190,7 +193,7 @@ public final class RouterHost implements Routers, AutoCloseable {
         return feed.routeChanges().of(exchange);
     }
 
-    /** It blocks, so do not call it on a loop. */
+    /** Leaves the gossip group. It blocks, so do not call it on a loop. */
     @Override
     public void close() {
         endpoint.close();

@@ -5,9 +5,11 @@ import io.jumpmq.gossip.Member;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What a router tells about itself in the metadata of its gossip record. A node's metadata is empty. */
+/**
+ * A router's id, version and name, which it publishes in the metadata of its gossip record. A node's metadata is empty.
+ */
 record RouterIdentity(NodeId id, String version, String name) {
-    /** Null for a node, and for metadata that this version cannot read. */
+    /** Parses a member's metadata; null for a node, and for metadata that this version cannot read. */
     static @Nullable RouterIdentity of(Member member) {
         String[] fields = member.metadata().split("\n", 3);
         try {

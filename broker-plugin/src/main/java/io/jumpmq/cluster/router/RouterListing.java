@@ -34,7 +34,11 @@ import org.jspecify.annotations.Nullable;
 final class RouterListing {
     private static final long ASK_MILLIS = 1_000;
 
-    /** @param isFresh whether the router has reported within the last seconds */
+    /**
+     * A router's applied index, as a node has last heard it.
+     *
+     * @param isFresh whether the router has reported within the last seconds
+     */
     record Report(Member router, long appliedIndex, boolean isFresh) {
         static void write(ByteBuf out, Report report) {
             UplinkCodec.MEMBER.write(out, report.router);
@@ -64,7 +68,7 @@ final class RouterListing {
         this.ownReports = ownReports;
     }
 
-    /** Any thread may call it. */
+    /** Lists the routers, after asking the reachable nodes for their reports. Any thread may call it. */
     CompletableFuture<List<RouterState>> list() {
         long index = cluster.appliedIndex();
         List<CompletableFuture<List<Report>>> answers = cluster.members().stream()
@@ -121,13 +125,16 @@ final class RouterListing {
                 .toList();
     }
 
-    /** A router that has restarted at another address is a new member, and its old record is of no interest. */
+    /**
+     * Omits each router that is down if one with the same name is running: a router that restarts at another address
+     * becomes a new gossip member.
+     */
     static <R> Stream<R> withoutReplaced(List<R> routers, Function<R, String> name, Predicate<R> isRunning) {
         Set<String> running = routers.stream().filter(isRunning).map(name).collect(Collectors.toSet());
         return routers.stream().filter(isRunning.or(router -> !running.contains(name.apply(router))));
     }
 
-    /** Any thread; null if the catalog's loop is too busy to answer. */
+    /** The router and gossip statistics; null if the catalog's loop is too busy to answer. Any thread may call it. */
     Routers.@Nullable Figures figures() {
         return CompletableFuture.supplyAsync(this::count, this::onLoop)
                 .completeOnTimeout(null, ASK_MILLIS, TimeUnit.MILLISECONDS)

@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A router's part in its cluster. The broker takes {@link #log} as its catalog log; {@link #join} and {@link #follow} then fill the catalog. */
+/**
+ * A router's connection to its cluster. The broker uses {@link #log} as its catalog log; {@link #join} and {@link
+ * #follow} then fill the catalog.
+ */
 public final class RouterNode implements Routers, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
@@ -53,7 +56,7 @@ public final class RouterNode implements Routers, AutoCloseable {
     private volatile List<MemberState> introduced = List.of();
     private volatile @Nullable Following following;
 
-    /** The parts that need the cluster's id. */
+    /** The components that follow the catalog. They are created after the join, because they need the cluster's id. */
     private final class Following implements EveryTopic.Handler {
         final CatalogFollower follower = new CatalogFollower(log.machine(), this::applied);
         final GossipEndpoint endpoint = new GossipEndpoint(wiring, Objects.requireNonNull(clusterId), region, this);
@@ -71,7 +74,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         @Override
         public void onItem(long stream, long sequence, byte[] payload) {
             if (sequence > follower.index()) {
-                loop.atTurnEnd(uplink::sync); // Reports the new index, or fetches what cannot be applied from here.
+                loop.atTurnEnd(uplink::sync); // Reports the new index, or fetches the entries that are missing.
                 if (payload.length > 0) {
                     follower.offer(LogEntry.read(Unpooled.wrappedBuffer(payload)));
                 }
@@ -140,12 +143,15 @@ public final class RouterNode implements Routers, AutoCloseable {
         return cluster;
     }
 
-    /** Null before {@link #join} has succeeded. Any thread. */
+    /** The cluster's id; null before {@link #join} has succeeded. Any thread may call it. */
     public @Nullable UUID clusterId() {
         return clusterId;
     }
 
-    /** Asks the node at an address for its cluster. After a failure it may be called again. Any thread. */
+    /**
+     * Asks the node at an address for its cluster's id and members. It may be retried after a failure. Any thread may
+     * call it.
+     */
     public CompletableFuture<?> join(String host, int port) {
         return rpc.call(host, port, Rpc.Subject.ROUTERS, new byte[] {UplinkCodec.INTRODUCE})
                 .thenAccept(answer -> {
@@ -156,7 +162,7 @@ public final class RouterNode implements Routers, AutoCloseable {
                 });
     }
 
-    /** Starts gossip and the uplink, and completes when the router has the catalog. On the starting thread. */
+    /** Starts gossip and the uplink, and completes when the router has the catalog. Call it on the startup thread. */
     public CompletableFuture<?> follow(ClientConnections connections, ClusterLoad load, ClusterQueues queues) {
         Following started = new Following(load, queues);
         following = started;
@@ -165,7 +171,7 @@ public final class RouterNode implements Routers, AutoCloseable {
         return log.firstConnection().thenRun(() -> loop.submit(Following::watch, started));
     }
 
-    /** Any thread may call it. */
+    /** Whether this router is fit to serve clients. Any thread may call it. */
     public Fitness fitness() {
         return new Fitness(following().uplink.fault(), log.isCutOff());
     }

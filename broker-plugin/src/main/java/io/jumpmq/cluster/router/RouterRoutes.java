@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** A router's catalog, for its fences. They share one request to catch up at a time. */
+/**
+ * Gives a router's fences the catalog's routing version, and updates the catalog when they ask. They share one catch-up
+ * request at a time.
+ */
 final class RouterRoutes implements RouteSource {
     private final Loop loop;
     private final RouterCatalogLog log;

@@ -10,8 +10,8 @@ import java.net.InetSocketAddress;
 /**
  * What a node and a router both need to take part in gossip.
  *
- * @param self with the host and port at which others reach this process
- * @param listen where the gossip socket is bound; its port number is that of the links
+ * @param self this process, with the host and port at which others reach it
+ * @param listen where the gossip socket is bound; it has the same port number as the TCP links
  * @param eventLoop runs the catalog's loop
  */
 public record RouterWiring(

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A router's lane to one node, which is replaced by one to the next node when it is lost. It carries the router's commands
- * and progress, and each response brings the catalog up to date. A sync every second makes gossip an accelerator only: the
- * router is correct without it.
+ * A router's lane to one node, which is replaced by one to the next node when it is lost. It carries the router's
+ * commands and applied index, and each response includes the catalog entries that the router lacks. The router also
+ * polls the node every second (a <i>sync</i>), so gossip only speeds up changes and is not needed for correctness.
  */
 final class Uplink {
     static final long SYNC_MILLIS = 1_000;
@@ -44,7 +44,7 @@ final class Uplink {
         /** The catalog is up to date, and requests may be sent. */
         void connected(ConnectionLease lease);
 
-        /** The lease has ended. */
+        /** The uplink is lost, and its connection lease has ended. */
         void lost();
     }
 
@@ -91,7 +91,10 @@ final class Uplink {
         links.open(node.id(), Links.Service.ROUTERS, 0, loop, session);
     }
 
-    /** The nodes as the last sync has reported them; unreachable too if this router has no lane. Any thread. */
+    /**
+     * The nodes as of the last sync. A node is also listed as unreachable if this router has no lane to it. Any thread
+     * may call it.
+     */
     List<MemberState> nodes() {
         return nodes.stream()
                 .map(node -> queues.reaches(node.member().id()) ? node : RouterCluster.unreachable(node))
@@ -120,7 +123,7 @@ final class Uplink {
         }
     }
 
-    /** Sends a request between {@link Listener#connected} and {@link Listener#lost}. */
+    /** Sends a request. Call it only between {@link Listener#connected} and {@link Listener#lost}. */
     <R> void request(
             byte kind,
             ByteBuf content,

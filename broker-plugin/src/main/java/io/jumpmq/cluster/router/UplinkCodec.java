@@ -32,19 +32,19 @@ import org.jspecify.annotations.Nullable;
  * content. A response is the id, the entries or the snapshot that the router lacks, and its content.
  */
 final class UplinkCodec {
-    /** Below what a lane may have unsent. It limits the size of the catalog's snapshot. */
+    /** The size limit of a message, and so of the catalog's snapshot. It is below a lane's limit of unsent bytes. */
     static final int MAX_BYTES = 60 << 20;
 
-    /** Over {@link Rpc}: answered with the cluster's id and its members. */
+    /** A request over {@link Rpc} for the cluster's id and its members. */
     static final byte INTRODUCE = 1;
 
-    /** Over {@link Rpc}: answered with the reports of the routers whose uplink the node has, or had. */
+    /** A request over {@link Rpc} for the reports of the routers whose uplink the node has, or had. */
     static final byte REPORTS = 2;
 
-    /** The router's gossip record; answered with its connection lease and all gossip records. */
+    /** Sends the router's gossip record; answered with its connection lease and all gossip records. */
     static final byte HELLO = 3;
 
-    /** Answered with the states and the loads of the nodes. */
+    /** Asks for the states and the loads of the nodes. */
     static final byte SYNC = 4;
 
     /** Commands that take effect together; answered with one outcome. */
@@ -53,10 +53,10 @@ final class UplinkCodec {
     /** Commands that take effect one by one; answered with their outcomes. */
     static final byte PROPOSE_EACH = 6;
 
-    /** Answered with the names of the nodes that have not applied the log in time. */
+    /** Waits for all nodes to apply the log; answered with the names of those that did not in time. */
     static final byte AWAIT_NODES = 7;
 
-    /** Answered without content: the router only wants the entries that it lacks. */
+    /** Asks only for the entries that the router lacks. */
     static final byte CATCH_UP = 8;
 
     static final Codec<List<Change>> CHANGES = catalogRecords(ChangeCodec::encode, ChangeCodec::decode);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A node's end of one router's {@link Uplink}. It runs the router's commands as it runs those of its own clients. */
 final class UplinkHost implements LaneHandler {
-    /** A router connects again at once, so its refusal is delayed. */
+    /** The delay before a refused router's lane is closed, because the router reconnects at once. */
     private static final long REFUSAL_MILLIS = 1_000;
 
     private final RouterHost host;
@@ -36,7 +36,7 @@ final class UplinkHost implements LaneHandler {
     /** Whether an older router cannot follow the catalog, and the lane is about to close. */
     private boolean isRefused;
 
-    /** The router has the log up to here once it has read all responses. */
+    /** The log index that the router will have once it has read all responses. */
     private long sentIndex;
 
     UplinkHost(RouterHost host, Broker broker, CatalogFeed feed, long lease) {
@@ -109,7 +109,9 @@ final class UplinkHost implements LaneHandler {
                 isOlder && outcome.failure() == null ? new Outcome.Committed(readable(outcome.changes())) : outcome);
     }
 
-    /** The changes that an older router gets. It is refused if it lacks a feature that they use. */
+    /**
+     * Returns the changes that an older router can read. If they use a feature that it lacks, the router is refused.
+     */
     private List<Change> readable(List<Change> changes) {
         Optional<String> feature = OlderRouters.unsupportedIn(changes);
         if (feature.isPresent() && !isRefused) {
@@ -126,7 +128,10 @@ final class UplinkHost implements LaneHandler {
         return isOlder ? readable(all) : all;
     }
 
-    /** A node without a leader may be missing entries, so it sends the router to another. */
+    /**
+     * Sends a response with the entries that the router lacks. A node without a leader may be missing entries, so it
+     * closes the lane instead, and the router tries another node.
+     */
     private void respond(long id, Consumer<ByteBuf> content) {
         if (lane == null || isRefused) {
             return;
@@ -147,7 +152,7 @@ final class UplinkHost implements LaneHandler {
         }
     }
 
-    /** Any thread may call it. */
+    /** Closes the lane from any thread. */
     void closeSoon(String reason) {
         loop.submit(this::close, reason);
     }
