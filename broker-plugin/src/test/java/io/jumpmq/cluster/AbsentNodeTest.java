@@ -141,7 +141,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void aNewLeaderContinuesTheCount() {
+    void aNewCatalogLeaderDoesNotRestartTheEvictionTimeout() {
         third.crash();
         awaitUnreachable(third);
         cluster.run(15_000);
@@ -155,7 +155,7 @@ class AbsentNodeTest {
     /** After 200 changes the log is compacted, so the node learns from a snapshot. */
     @ParameterizedTest
     @ValueSource(ints = {0, 200})
-    void aNodeThatWasCutOffClosesOnlyTheOwners(int laterChanges) {
+    void aReturningNodeClosesOnlyConnectionsWhoseExclusiveQueuesWereDeleted(int laterChanges) {
         cutOff(third);
         cluster.await("the eviction", 30_000, () -> !queues(first).contains("exclusive"));
         for (int i = 0; i < laterChanges; i++) {
@@ -171,7 +171,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void shortPartitionsDoNotAddUp() {
+    void severalShortPartitionsDoNotAddUpToAnEviction() {
         for (int round = 0; round < 3; round++) {
             cutOff(third);
             cluster.run(18_000);
@@ -183,7 +183,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void timeWithoutAMajorityDoesNotCount() {
+    void timeWithoutAMajorityDoesNotCountTowardsAnEviction() {
         cutOff(first);
         cutOff(second);
         cluster.run(40_000);
@@ -194,7 +194,10 @@ class AbsentNodeTest {
         assertThat(queues(first)).doesNotContain("exclusive");
     }
 
-    /** A second timer on the leader, for which the third node is unreachable. It counts only when the returned action runs. */
+    /**
+     * Creates a second {@link Evictions} on the leader, which sees the third node as unreachable. The returned action
+     * updates it once.
+     */
     private Runnable timerOnLeader(long timeoutMillis) {
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         Loop loop = leader.broker().broker().commands().loop();
@@ -207,7 +210,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void aStallOfTheLeaderDoesNotCount() {
+    void aStallOfTheLeaderDoesNotCountTowardsAnEviction() {
         Runnable tick = timerOnLeader(3_000);
         tick.run();
         cluster.run(30_000);
@@ -227,7 +230,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void noNewCommandIsProposedWhileAMemberIsTooOldForIt() {
+    void noQueueIsReleasedOrEvictedWhileAMemberIsTooOldForThoseCommands() {
         cluster.nodes()
                 .forEach(
                         node -> catalog(node).apply(new Change.CatalogVersionRaised(ClusterRecord.NODE_LIFECYCLE - 1)));
@@ -247,7 +250,7 @@ class AbsentNodeTest {
     }
 
     @Test
-    void aStopFreesTheNamesOfTransientQueues() {
+    void aNodeThatStopsDeletesItsTransientAndExclusiveQueues() {
         await(third.clusterNode().releaseTransientQueues());
         third.crash();
         cluster.run(3_000);

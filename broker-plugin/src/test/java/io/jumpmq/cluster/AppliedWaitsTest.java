@@ -42,7 +42,7 @@ class AppliedWaitsTest implements AppliedWaits.Members, LoopThread {
     }
 
     @Test
-    void strictWaitIncludesLateMembersAndNamesThem() {
+    void aWaitForAllIncludesLateMembersAndReturnsTheirNames() {
         report(QUICK, 2);
         assertThat(waits.propagation(1, 900)).isNotDone();
         pass(901);
@@ -62,7 +62,7 @@ class AppliedWaitsTest implements AppliedWaits.Members, LoopThread {
     }
 
     @Test
-    void requestsOfOneEntryAskEachMemberOnce() {
+    void waitsForTheSameIndexRequestOneReportFromEachMember() {
         for (int i = 0; i < 100; i++) {
             assertThat(waits.propagation(1, 900)).isNotDone();
         }

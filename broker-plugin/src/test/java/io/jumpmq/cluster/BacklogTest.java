@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A queue with many times its node's memory, whose messages expire or stay unacknowledged while something else goes
- * wrong.
+ * Tests of a queue that is many times larger than its node's memory, and whose messages expire or stay unacknowledged
+ * during an alarm, a restart or a loss of quorum.
  */
 class BacklogTest {
     private static final long SEED = 20_261_225;
@@ -160,7 +160,7 @@ class BacklogTest {
     }
 
     @Test
-    void creditWaitsForAMessageThatIsTooLargeToStayInMemory() {
+    void aChannelPrefetchLimitIsFilledWithMessagesTooLargeToStayInMemory() {
         declare(home, "q", Map.of());
         SimulatedClient client = connect(home);
         for (int i = 0; i < 3; i++) {
@@ -220,7 +220,7 @@ class BacklogTest {
     }
 
     @Test
-    void aQueueThatExpiresWithoutAMajorityIsDeletedWhenItReturns() throws IOException {
+    void aQueueThatExpiresWithoutAMajorityIsDeletedOnceTheMajorityReturns() throws IOException {
         declare(home, "q", Map.of("x-expires", TTL_MILLIS));
         other.crash();
         third.crash();

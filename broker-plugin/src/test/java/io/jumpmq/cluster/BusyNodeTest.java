@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A node is busy for a long time, as with one large log entry, while the other nodes go on. */
+/** Failure detection while one node is busy for a long time, as with one large log entry. */
 class BusyNodeTest extends ReplicationScenario {
     private void stallLeader(long millis) {
         leader.pause(true);
@@ -105,7 +105,7 @@ class BusyNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void aLeaderWhoseLoopIsBusyIsNotTakenForOneWithASlowDisk() throws IOException {
+    void aLeaderWithABusyLoopIsNotReplacedAsIfItsDiskWereSlow() throws IOException {
         start(3);
         faults.stallDisk(leader);
         QueueClient publisher = send(follower);

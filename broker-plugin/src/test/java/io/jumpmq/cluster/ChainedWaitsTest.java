@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The key moves from queue a through b, c and d to e, and a never settles its message. */
+/**
+ * Timeouts of chained ring waits. A key of an ordered ring moves from queue a through b, c and d to e, and a never
+ * settles its message.
+ */
 class ChainedWaitsTest extends SimulatedRing {
     /** The state of the queues in the middle of the chain. */
     enum Middle {
@@ -51,7 +54,7 @@ class ChainedWaitsTest extends SimulatedRing {
 
     @ParameterizedTest
     @EnumSource
-    void timeoutsDoNotAddUp(Middle middle) throws IOException {
+    void aChainOfRingWaitsEndsAfterOneTimeout(Middle middle) throws IOException {
         RingClient last = startChain(middle);
         run(TIMEOUT_MILLIS - 1_000);
         assertThat(last.held()).isEmpty();
@@ -65,7 +68,7 @@ class ChainedWaitsTest extends SimulatedRing {
     }
 
     @Test
-    void aQueueThatMakesProgressAfterATimeoutHasTheWholeTimeoutAgain() throws IOException {
+    void aQueueThatSettlesAMessageAfterItsOwnWaitTimedOutGetsAFullTimeout() throws IOException {
         start(Map.of());
         moveTo("b");
         publish("first");
@@ -98,7 +101,7 @@ class ChainedWaitsTest extends SimulatedRing {
     }
 
     @Test
-    void theCatalogKeepsTheLostOrderUntilTheRingIsDeleted() throws IOException {
+    void theCatalogRecordsEachLossOfOrderingUntilTheRingIsDeleted() throws IOException {
         startChain(Middle.WITHOUT_CONSUMERS);
         Catalog lagging = new Catalog(node.broker().catalog().exchangeTypes(), CatalogObserver.NONE);
         lagging.applyAll(node.broker().catalog().snapshot());

@@ -4,8 +4,8 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * A client that appends and reads, one operation at a time. It repeats a failed or slow operation on another node, with
- * the same request id.
+ * A client of the simulated Raft cluster that appends and reads, one operation at a time. It repeats a failed or slow
+ * operation on another node, with the same request id.
  */
 final class Client {
     private static final int MAX_PAUSE_MILLIS = 200;

@@ -28,7 +28,10 @@ final class ClusterOfBrokers {
     private final RingInvariants rings = new RingInvariants(invariants::violated);
     private final LogHistory history = new LogHistory();
 
-    /** This is small, so that a node that was away catches up by a snapshot. */
+    /**
+     * The log entries between two snapshots. The default is small, so that a node that was down catches up by a
+     * snapshot.
+     */
     private final int commitsPerSnapshot;
 
     private final Set<Flaw> flaws;
@@ -70,7 +73,7 @@ final class ClusterOfBrokers {
         return invariants;
     }
 
-    /** How many processes have ended within a write or a flush. */
+    /** How many processes were ended by a failed write or flush. */
     int failedWrites() {
         return failedWrites;
     }
@@ -88,7 +91,7 @@ final class ClusterOfBrokers {
         return add(node -> {});
     }
 
-    /** The same, set up before its first start. */
+    /** Adds a machine, and configures it before its first start. */
     ClusteredNode add(Consumer<ClusteredNode> setUp) throws IOException {
         ClusteredNode node = new ClusteredNode(
                 ++places, simulation, links, invariants, rings, history, commitsPerSnapshot, flaws, random.split());
@@ -156,7 +159,10 @@ final class ClusterOfBrokers {
         }
     }
 
-    /** Runs only the first steps of the next moment. */
+    /**
+     * Advances the clock slightly and runs at most this many steps, so that a fault can strike in the middle of the
+     * work.
+     */
     void runPartly(int steps) {
         simulation.advance(random.nextInt(STEP_MILLIS), steps);
     }

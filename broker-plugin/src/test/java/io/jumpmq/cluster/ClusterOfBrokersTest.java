@@ -113,7 +113,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aNewMemberKnowsAllMembersAndIsKnownBeforeTheNextTick() throws IOException {
+    void aNewMemberAndTheOthersListEachOtherAsSoonAsItHasStarted() throws IOException {
         for (int size = 4; size <= 6; size++) {
             cluster.run(170); // Each node joins at a different time between two ticks.
             ClusteredNode joiner = cluster.add();
@@ -137,9 +137,9 @@ class ClusterOfBrokersTest {
         assertThat(first.cluster().members()).allMatch(member -> member.alarms().isEmpty());
     }
 
-    /** A start that finds part of a later entry must not take an earlier entry's ring digest again. */
+    /** A restart that finds a later entry partly applied must not recompute an earlier entry's ring digest. */
     @Test
-    void aNodeRestartsAfterASequenceThatWasRefusedInTheMiddle() throws IOException {
+    void aNodeRestartsWithoutDivergingAfterAPartlyRefusedCommandSequence() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         Broker broker = second.broker().broker();
@@ -228,7 +228,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aNodeThatReachesAllButTheLeaderSaysSo() {
+    void aNodeThatReachesAllButTheLeaderNamesThatInItsRefusal() {
         cluster.run(1_000); // This lets all nodes learn who the voters are.
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         ClusteredNode other = leader == second ? third : second;
@@ -264,7 +264,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aNodeWhoseRingDiffersStopsAndRoutesByTheLastOneAgreedOn() throws IOException {
+    void aNodeWhoseRingDivergesStopsReplicatingAndRestoresTheLastAgreedRing() throws IOException {
         await(bind(first, "q1", 10));
         cluster.run(2_000);
         RingState<RingMember> agreed = ring(third);
@@ -375,7 +375,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void aLeaderThatLeavesHandsOverFirst() {
+    void aLeaderThatLeavesTransfersLeadershipFirst() {
         ClusteredNode leader = Objects.requireNonNull(cluster.leader());
         ClusteredNode other = leader == first ? second : first;
         await(leader.cluster().forget(leader.cluster().self()));
@@ -392,7 +392,7 @@ class ClusterOfBrokersTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void theLastNodeGoesOnAlone(boolean leadersLeave) {
+    void theLastRemainingNodeAcceptsChangesAndCannotLeave(boolean leadersLeave) {
         List<ClusteredNode> nodes = new ArrayList<>(List.of(first, second, third));
         while (nodes.size() > 1) {
             ClusteredNode leader = cluster.leader();
@@ -430,7 +430,7 @@ class ClusterOfBrokersTest {
     }
 
     @Test
-    void anElectionDoesNotCountAsAMinority() {
+    void nodesDoNotReportAMinorityDuringAnElection() {
         assertThat(cluster.leader()).isSameAs(first);
         cluster.run(1_000);
         first.crash();

@@ -37,15 +37,15 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seed's story of a cluster of whole brokers. Clients of all nodes declare, delete, bind, unbind and set weights.
- * Meanwhile nodes join and leave, are killed and restart, and lose power within a write; disks fill up, clocks jump,
- * leaders hand over, and the network is slow or cut in one or both directions. {@link RaftInvariants} and {@link
- * RingInvariants} hold all the time. Then the faults end, and the cluster must converge:
+ * A seeded simulation of a cluster of whole brokers. Clients of all nodes declare, delete, bind, unbind and set
+ * weights. Meanwhile nodes join and leave, are killed and restart, and lose power within a write; disks fill up, clocks
+ * jump, leadership is transferred, and the network is slow or cut in one or both directions. {@link RaftInvariants} and
+ * {@link RingInvariants} hold all the time. Then the faults end, and the cluster must converge:
  *
  * <ul>
  * <li>every request is answered, and no refused one has taken effect;
- * <li>all nodes have decided the same in the same order, which is consistent with the order of the clients' requests
- *     and answers;
+ * <li>all nodes have applied the same results in the same order, which is consistent with the order of the clients'
+ *     requests and answers;
  * <li>all catalogs are equal, and each key goes to the same queue everywhere.
  * </ul>
  */
@@ -68,10 +68,10 @@ final class ClusterStory extends Story {
      */
     private final Map<String, Boolean> inSequence = new HashMap<>();
 
-    /** One machine of a story may be lost for good. */
+    /** The one node that was lost permanently; null if there is none. */
     private @Nullable NodeId lost;
 
-    /** Completes with a leaving node when it has its answer; null if no node is leaving. */
+    /** Completes with the leaving node when its request is answered; null if no node is leaving. */
     private @Nullable CompletableFuture<ClusteredNode> leaving;
 
     ClusterStory(long seed, Set<Flaw> flaws) {
@@ -188,7 +188,7 @@ final class ClusterStory extends Story {
         }
     }
 
-    /** The node never returns. The others are a majority without it, and forget it when they can. */
+    /** Removes a node permanently, by a crash or a request to leave, if the others are a majority without it. */
     private void lose(ClusteredNode node) {
         if (lost == null && node.hasBegun() && cluster.nodes().stream().allMatch(ClusterStory::seesThreeVotes)) {
             trace("lose " + node.name());
@@ -215,7 +215,10 @@ final class ClusterStory extends Story {
         }
     }
 
-    /** One node's view of the voters may not be committed yet. */
+    /**
+     * Whether a node is down or sees at least three voters. All nodes are asked, because one node's view may not be
+     * committed yet.
+     */
     private static boolean seesThreeVotes(ClusteredNode node) {
         return !node.isUp()
                 || node.cluster().members().stream()
@@ -224,7 +227,7 @@ final class ClusterStory extends Story {
                         >= 3;
     }
 
-    /** Repeats the request until it succeeds, because the node may have been forgotten although the answer was lost. */
+    /** Forgets the lost node, and retries while it is still a member. The answer is ignored, because it may be lost. */
     private void forgetLost() {
         NodeId gone = lost;
         for (int i = 0; gone != null && isMember(gone); i++) {
@@ -380,7 +383,10 @@ final class ClusterStory extends Story {
                 VHOST, RING, DestinationKind.QUEUE, queue, Integer.toString(weight), FieldTable.EMPTY, connection);
     }
 
-    /** Deleting a queue with several bindings must remove them in the same order on every node. */
+    /**
+     * Binds a queue to a further exchange, so that its deletion removes several bindings. Their order must be the same
+     * on every node.
+     */
     private static Command bindTo(String exchange, String queue, Broker broker) {
         return new Command.Bind(
                 VHOST, exchange, DestinationKind.QUEUE, queue, "key", FieldTable.EMPTY, broker.operator());
@@ -403,7 +409,7 @@ final class ClusterStory extends Story {
                 .orElse("1");
     }
 
-    // The end.
+    // The final checks.
 
     private void makePeace() throws IOException {
         cluster.network().faults(new SimulatedNetwork.Faults(5, 0, 0));
@@ -482,8 +488,8 @@ final class ClusterStory extends Story {
     }
 
     /**
-     * The clients' answers must match the log: in whether each request took effect, and in that a request that was
-     * answered before another began precedes it.
+     * Checks the clients' answers against the log: a refused request has had no effect, and a request that was answered
+     * before another began precedes it.
      */
     private void checkOrder() {
         List<Operation> byAnswer = new ArrayList<>();

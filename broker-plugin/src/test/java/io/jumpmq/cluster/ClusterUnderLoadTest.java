@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three brokers with a ring of queues over all of them, under publishers on each. */
+/** Tests of three brokers with publishers on each, and a ring whose queues are spread over all of them. */
 class ClusterUnderLoadTest {
     private static final int QUEUES = 6;
     private static final int KEYS = 20;
@@ -243,7 +243,7 @@ class ClusterUnderLoadTest {
         }
     }
 
-    /** Where a node sends a key. */
+    /** The queue to which a node routes a key. */
     private static String queueOf(String key, ClusteredNode node) {
         VirtualHost vhost = node.broker().vhost();
         Publisher publisher = Routers.NONE.publisher(

@@ -100,7 +100,7 @@ final class ClusteredNode {
         return run != null && run.begun;
     }
 
-    /** Registers an answer that fails if this process ends. */
+    /** Registers a pending answer, which is failed if this process ends. */
     void owes(CompletableFuture<?> answer) {
         running().owed.add(answer);
     }
@@ -136,7 +136,7 @@ final class ClusteredNode {
         started.begin(member);
     }
 
-    /** The number of event loops from the next start on. */
+    /** Sets the number of event loops from the next start on. */
     void loops(int count) {
         loops = count;
     }
@@ -168,7 +168,7 @@ final class ClusteredNode {
         links.pause(place, on);
     }
 
-    /** Begins or ends maintenance; {@link ClusterNode#awaitHandOver} tells when its leads are handed over. */
+    /** Begins or ends maintenance mode; {@link ClusterNode#awaitHandOver} tells when its leader transfers are done. */
     void drain(boolean on) {
         running().drained = on;
     }
@@ -191,7 +191,10 @@ final class ClusteredNode {
         return disks;
     }
 
-    /** Whether another node has all of this one's Raft log. Otherwise this one's image needs a mark. */
+    /**
+     * Whether another node has all of this one's Raft log. Otherwise a restored copy of this one's disks must be marked
+     * as restored.
+     */
     boolean isLogCoveredBy(ClusteredNode other) {
         return raftStore.isCoveredBy(other.raftStore);
     }
@@ -202,7 +205,7 @@ final class ClusteredNode {
         raftStore.setBack();
     }
 
-    /** The process is killed, or the power goes. */
+    /** Simulates a killed process or a power loss. */
     void crash() {
         Run ended = run;
         if (ended != null) {
@@ -282,7 +285,7 @@ final class ClusteredNode {
             later(storage.cluster().recordStart(node.broker(), storage.messages()), () -> begun = true, this::release);
         }
 
-        /** Runs one action after a success, or another soon after a failure. */
+        /** Runs {@code next} after a success, or {@code again} soon after a failure. */
         @SuppressWarnings("FutureReturnValueIgnored") // Both outcomes are handled.
         private void later(CompletableFuture<?> answer, Runnable next, Runnable again) {
             answer.whenComplete((unused, failure) -> {

@@ -22,7 +22,10 @@ final class CommandLog implements StateMachine {
     /** How many commands there are, and a digest of them in their order. */
     record Content(int size, long digest) {}
 
-    /** What a new leader appends. No two are the same object, so that the operations of two terms are told apart. */
+    /**
+     * The operation that a new leader appends. Each is a distinct object, so that the operations of two terms can be
+     * told apart.
+     */
     private record NewTerm(NodeName leader, long number) {}
 
     private record Chunk(List<Command> commands) {}
@@ -105,7 +108,10 @@ final class CommandLog implements StateMachine {
         return commands.size() - 1;
     }
 
-    /** Each node cuts its chunks elsewhere, so a snapshot that combines the chunks of two nodes is wrong. */
+    /**
+     * Takes a snapshot with a chunk size that depends on the node, so that combining the chunks of two nodes gives a
+     * wrong state.
+     */
     @Override
     public void takeSnapshot(long index, Consumer<Object> chunks) {
         entriesSinceSnapshot = 0;

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ControllerTest {
     private ClusterOfBrokers cluster;
 
-    /** It leads the catalog at first. */
+    /** The initial catalog leader. */
     private ClusteredNode first;
 
     private ClusteredNode second;
@@ -130,7 +130,7 @@ class ControllerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"12", "21", "23", "32", "21 23", "12 32", "12 13", "21 31"})
-    void oneWayCutsSettleOnALeaderThatReachesItsMinimum(String cuts) throws IOException {
+    void afterOneWayCutsEachQueueKeepsALeaderThatReachesAMajority(String cuts) throws IOException {
         startThree(1);
         declare(first, "other", "quorum");
         declare(second, "q", "quorum");
@@ -164,7 +164,7 @@ class ControllerTest {
     }
 
     @Test
-    void aDrainedNodeHandsOverAllLeadsAndTakesNewOnesOnlyWhenRevived() throws IOException {
+    void aDrainedNodeTransfersAllItsLeadersAndLeadsNewQueuesOnceRevived() throws IOException {
         startThree(1);
         declare(second, "q", "quorum");
         declare(second, "other", "quorum");
@@ -192,7 +192,7 @@ class ControllerTest {
     }
 
     @Test
-    void aFoundersQueuesGrowToThreeReplicas() throws IOException {
+    void theFirstNodesQueuesGrowToThreeReplicasWhenNodesJoin() throws IOException {
         found();
         for (int i = 0; i < 7; i++) {
             declare(first, "q" + i, "quorum");

@@ -94,7 +94,7 @@ class CutLinkTest extends ReplicationScenario {
         "5, 25 35",
         "4, 24"
     })
-    void oneEndLeavesServiceForOtherCutsToo(int nodes, String ways) throws IOException {
+    void oneEndOfACutLinkLeavesServiceInOtherTopologiesToo(int nodes, String ways) throws IOException {
         oneEndOfACutLinkLeavesServiceAndTheOthersServeEveryQuorumQueue(nodes, ways);
     }
 
@@ -149,9 +149,9 @@ class CutLinkTest extends ReplicationScenario {
     }
 
     @Test
-    void aPeerThatIsSlowToNoticeAFrozenNodeIsNoSignOfACut() throws IOException {
+    void aPeerThatIsSlowToNoticeAFrozenNodeTakesNoNodeOutOfService() throws IOException {
         start(3);
-        faults.pause(node(2)); // This extends its timeouts.
+        faults.pause(node(2)); // The pause extends its heartbeat timeouts.
         cluster.run(4_500);
         faults.resume(node(2));
         cluster.run(500);
@@ -160,7 +160,7 @@ class CutLinkTest extends ReplicationScenario {
     }
 
     @Test
-    void anIsolatedNodeKeepsServingButGivesUpItsClaims() throws IOException {
+    void anIsolatedNodeKeepsServingButReportsThatItsDeliveriesMayBeReassigned() throws IOException {
         start(3);
         faults.isolate(node(2));
         expectServing(cluster.nodes(), 5_500);
@@ -179,7 +179,7 @@ class CutLinkTest extends ReplicationScenario {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void aNodeWithAStalledDiskLosesItsLeadsAndReportsWhy(int number) throws IOException {
+    void theQueuesOfANodeWithAStalledDiskFailOverAndItsAlarmSaysWhy(int number) throws IOException {
         cluster.start(3, node -> {});
         leader = node(number);
         queue = cluster.declare(leader, "idle", Map.of("x-queue-type", "quorum"));

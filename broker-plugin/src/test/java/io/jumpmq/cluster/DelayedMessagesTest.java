@@ -36,7 +36,7 @@ class DelayedMessagesTest {
     private final ClusteredNode leader = cluster.nodes().get(1);
     private final ClusteredNode third = cluster.nodes().get(2);
 
-    /** By body, in the order of publishing, the earliest time at which a message may arrive. */
+    /** The earliest time at which each message may arrive, by body and in the order of publishing. */
     private final Map<String, Long> due = new LinkedHashMap<>();
 
     private long confirmed;
@@ -118,7 +118,10 @@ class DelayedMessagesTest {
         assertThat(consume(other, "q")).isEqualTo(inDueOrder());
     }
 
-    /** The node that knows that it leads the holding queue in its present incarnation; null if none does. */
+    /**
+     * The node whose current incarnation leads the delayed exchange's internal queue, according to its own catalog;
+     * null if there is none.
+     */
     private ClusteredNode restartedLeader() {
         return cluster.nodes().stream()
                 .filter(node -> holding(node).replicas().hasLeader())
@@ -224,7 +227,10 @@ class DelayedMessagesTest {
         return SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("x-delay", millis)));
     }
 
-    /** The delays are a second apart or equal, so the time that the publishes take does not change their order. */
+    /**
+     * Publishes messages with random delays. The delays are equal or whole seconds apart, so the time that the
+     * publishes take does not change their order.
+     */
     private void publish(ClusteredNode node, int count, long shortestDelay) {
         SimulatedClient publisher = connect(node, new ArrayList<>());
         for (int i = 0; i < count; i++) {

@@ -18,7 +18,7 @@ class DivergeTest {
     private static final long FIRST_SEED = Long.getLong("raft.seed", 1);
 
     @Test
-    void aLeaderThatWasCutOffFollowsTheOthers() {
+    void aLeaderThatWasCutOffDiscardsItsUncommittedCommands() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {
                 diverge(seed, Flaw.none());
@@ -75,7 +75,7 @@ class DivergeTest {
         }
     }
 
-    /** Reads from every node that takes reads, all the time. */
+    /** Continuously reads from every node that accepts reads. */
     private static final class Reader {
         private final SimulatedCluster cluster;
         private final History history;

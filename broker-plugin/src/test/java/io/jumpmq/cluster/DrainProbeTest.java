@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
-/** A failover does not make a queue with older messages look drained. */
+/** Tests that a failover does not make a queue look drained while it still has older messages. */
 class DrainProbeTest extends ReplicationScenario {
     private <R> CompletableFuture<R> ask(
             ClusteredNode node, BiFunction<DrainProbe, QueueRecord, CompletableFuture<R>> request) {
@@ -27,7 +27,7 @@ class DrainProbeTest extends ReplicationScenario {
     }
 
     @Test
-    void aMarkCoversPublishesThatAreResentToTheNextLeader() throws IOException {
+    void theProbedPositionCoversPublishesThatAreResentToTheNextLeader() throws IOException {
         start(3);
         cluster.followers(queue).forEach(faults::stallDisk);
         faults.cut(leader, follower);

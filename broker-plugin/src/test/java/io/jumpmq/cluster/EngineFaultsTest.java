@@ -12,8 +12,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * The shortest known scenarios of the engine's safety faults. Where the guard prevents one, it runs with and without that precaution;
- * the others are fixed in MicroRaft 0.9 and must stay so.
+ * The shortest known scenarios of MicroRaft's safety faults. Where {@link EngineGuard} prevents a fault, the scenario
+ * runs with and without that workaround. The other faults are fixed in MicroRaft 0.9, and these tests catch a
+ * regression.
  */
 class EngineFaultsTest {
     private static final SimulatedNetwork.Kind WAITING = new SimulatedNetwork.Kind(true, true);
@@ -58,7 +59,7 @@ class EngineFaultsTest {
     }
 
     @Test
-    void halfOfFourVotersCommitUnlessAResponseShowsNoMoreThanAMajorityHas() {
+    void theGuardKeepsTwoOfFourVotersFromCommitting() {
         assertThatThrownBy(() -> halfOfFourVoters(EnumSet.of(Flaw.HALF_COMMITS)))
                 .hasMessageContaining("lacks entry");
         halfOfFourVoters(Flaw.none());

@@ -70,7 +70,7 @@ class EngineStallsTest {
     }
 
     @Test
-    void aNodeBehindInTermsIsElectedForItsLog() {
+    void aNodeWithALowerTermButALongerLogCanBeElected() {
         assertThat(behindInTerms(EnumSet.of(Flaw.FORGOTTEN_TERMS))).isFalse();
         assertThat(behindInTerms(Flaw.none())).isTrue();
     }

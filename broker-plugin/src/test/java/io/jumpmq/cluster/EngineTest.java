@@ -48,7 +48,7 @@ class EngineTest {
         }
     }
 
-    /** Every task in these tests runs at once, so no timer is needed. */
+    /** A loop thread without timers, which runs every task at once. */
     private static final class NoTimer implements LoopThread {
         @Override
         public void execute(Runnable task) {
@@ -132,7 +132,8 @@ class EngineTest {
     }
 
     /**
-     * The next heartbeat response would acknowledge entries that are only in memory, and that a power loss would erase.
+     * Otherwise the next heartbeat response would acknowledge entries that are only in memory, and that a power loss
+     * would erase.
      */
     @Test
     void theEngineSendsNothingAfterAFailedFlush() {

@@ -45,7 +45,7 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
-    void aDeliveryThatOutlivesItsLaneAndItsLeaderCountsOnce() throws IOException {
+    void aDeliveryHeldAcrossABrokenLaneAndAFailoverRaisesTheDeliveryCountOnce() throws IOException {
         start(5, Map.of("x-delivery-limit", 1));
         publish(leader, 1);
         ClusteredNode bystander = bystanders().get(1);
@@ -64,7 +64,7 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
-    void consumersKeepWhatTheyHoldAndOtherMessagesAreMarked() throws IOException {
+    void survivingConsumersKeepTheirDeliveriesAndOtherMessagesAreFlaggedRedelivered() throws IOException {
         start(5);
         List<String> names = publish(leader, 6);
         QueueClient keeper = hold(bystanders().get(1), 2);
@@ -127,7 +127,7 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
-    void aFailoverMarksWaitingMessagesWithoutCountingADelivery() throws IOException {
+    void aFailoverFlagsReadyMessagesAsRedeliveredWithoutRaisingTheirDeliveryCount() throws IOException {
         start(3);
         publish(leader, 1);
         faults.crash(leader);
@@ -175,9 +175,9 @@ class FailoverClientsTest extends ReplicationScenario {
         cluster.await("the cancellation", 3_000, () -> !consumer.isOpen());
     }
 
-    /** The catalog decides the move before it records the restart, and the node serves its queue meanwhile. */
+    /** The catalog commits the move before it records the node's restart, and the node serves its queue meanwhile. */
     @Test
-    void aMoveThatOvertakesARestartKeepsTransientMessages() throws IOException {
+    void aMoveThatIsCommittedBeforeARestartIsRecordedKeepsTransientMessages() throws IOException {
         cluster.start(3, node -> {});
         ClusteredNode first = cluster.nodes().get(0);
         leader = cluster.nodes().get(1);

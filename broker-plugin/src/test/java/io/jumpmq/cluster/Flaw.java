@@ -4,8 +4,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * The flaws that a test can inject around the engine: our own possible mistakes, and omitted precautions that the
- * engine needs.
+ * The bugs that a test can inject around the Raft engine: mistakes that JumpMQ could make, and omitted workarounds for
+ * MicroRaft's faults.
  */
 enum Flaw {
     /** The disk reports a vote as durable before it is. */
@@ -32,7 +32,7 @@ enum Flaw {
     STRANGE_CANDIDATES,
     /** Members may change while leadership is handed over. */
     CHANGES_DURING_TRANSFER,
-    /** Half of an even number of voters commits. */
+    /** An entry is committed when only half of an even number of voters have it. */
     HALF_COMMITS,
     /** A restart reads whether the node votes from the engine's own record, even if the snapshot says otherwise. */
     VOTER_BESIDE_SNAPSHOT;

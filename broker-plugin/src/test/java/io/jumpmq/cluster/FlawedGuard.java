@@ -6,7 +6,7 @@ import io.microraft.model.message.PreVoteResponse;
 import io.microraft.report.RaftNodeReport;
 import java.util.Set;
 
-/** A guard that omits some of its precautions, to show that they are needed. */
+/** An {@link EngineGuard} that omits some of its workarounds, to show that they are needed. */
 final class FlawedGuard extends EngineGuard {
     private final Set<Flaw> flaws;
 

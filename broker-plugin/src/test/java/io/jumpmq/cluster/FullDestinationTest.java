@@ -23,7 +23,10 @@ class FullDestinationTest {
     private final List<SimulatedClient> clients;
     private final SimulatedClient client;
 
-    /** Both {@code later} and {@code amq.fanout} lead to {@code amq.direct}: by a delay, and by a dead letter. */
+    /**
+     * Sets up two paths to {@code amq.direct}: from {@code later} after a delay, and from {@code amq.fanout} as a dead
+     * letter.
+     */
     FullDestinationTest() throws IOException {
         cluster.addThree();
         clients = cluster.nodes().stream().map(FullDestinationTest::connect).toList();
@@ -60,7 +63,7 @@ class FullDestinationTest {
         "amq.fanout, 1, classic, amq.direct, other",
         "amq.fanout, 0, quorum, amq.direct, unbound"
     })
-    void aRetriedMessageWaitsInsteadOfBeingDeadLettered(
+    void aMessageThatAFullQueueRefusesWaitsInsteadOfBeingDeadLettered(
             String exchange, int node, String type, String deadLetterExchange, String deadLetterKey) {
         declare(0, "closed", Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
         declareFull(node, type, deadLetterExchange, deadLetterKey);
@@ -78,7 +81,7 @@ class FullDestinationTest {
     }
 
     @Test
-    void anAtMostOnceDeadLetterIsDeadLetteredAgain() {
+    void aFullQueueDeadLettersAnAtMostOnceDeadLetterThatItRefuses() {
         declareFull(1, "classic", "", "other");
         declare(
                 0,

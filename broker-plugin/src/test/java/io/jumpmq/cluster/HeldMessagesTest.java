@@ -15,7 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The TTL and length limits of queue b, while it waits for the message "old" in queue a, and afterwards. */
+/**
+ * TTL and length limits during and after a ring wait, in which queue b holds its messages until "old" in queue a is
+ * settled.
+ */
 class HeldMessagesTest extends SimulatedRing {
     private static final int TTL_MILLIS = 3_000;
     private static final List<String> HELD =
@@ -79,7 +82,7 @@ class HeldMessagesTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kindsAndEvents")
-    void aTtlStartsWhenTheWaitEnds(Map<String, Object> kind, Event event) throws IOException {
+    void theQueueTtlStartsWhenTheRingWaitEnds(Map<String, Object> kind, Event event) throws IOException {
         startWait(kind, Map.of("x-message-ttl", TTL_MILLIS));
         HELD.forEach(this::publish);
         run(2 * TTL_MILLIS);
@@ -94,7 +97,7 @@ class HeldMessagesTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kindsAndEvents")
-    void aMessagesOwnTtlStartsThenToo(Map<String, Object> kind, Event event) throws IOException {
+    void aPerMessageTtlStartsWhenTheRingWaitEnds(Map<String, Object> kind, Event event) throws IOException {
         startWait(kind, Map.of());
         HELD.forEach(body -> publisher.publishWithTtl("key", body, TTL_MILLIS));
         run(2 * TTL_MILLIS);
@@ -106,7 +109,7 @@ class HeldMessagesTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void aTtlOfZeroIsOfferedToTheConsumersWhenTheWaitEnds(Map<String, Object> kind) throws IOException {
+    void aMessageWithATtlOfZeroIsDeliveredWhenTheRingWaitEnds(Map<String, Object> kind) throws IOException {
         startWait(kind, Map.of("x-message-ttl", 0));
         RingClient consumer = consume("b");
         publish("new");
@@ -118,7 +121,7 @@ class HeldMessagesTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void messagesFromBeforeTheChangeStillExpire(Map<String, Object> kind) throws IOException {
+    void messagesFromBeforeTheRingChangeStillExpire(Map<String, Object> kind) throws IOException {
         declare(0, kind, kind);
         publisher.publishWithTtl("key", "old", TTL_MILLIS);
         run(100);
@@ -156,7 +159,7 @@ class HeldMessagesTest extends SimulatedRing {
     }
 
     @Test
-    void aQueueWithoutConsumersReturnsToItsLimit() throws IOException {
+    void aQueueWithoutConsumersShrinksToItsLengthLimitAfterTheRingWait() throws IOException {
         startWait(Map.of(), Map.of("x-max-length", 3));
         HELD.forEach(this::publish);
         endWait(Event.NOTHING);
@@ -168,7 +171,7 @@ class HeldMessagesTest extends SimulatedRing {
     }
 
     @Test
-    void aFullGateBlocksPublishersUntilItOpens() throws IOException {
+    void aQueueThatFillsDuringARingWaitBlocksPublishersUntilTheWaitEnds() throws IOException {
         startWait(Map.of(), Map.of("x-max-length", 3));
         RingClient consumer = connect().consume("b", 0);
         int published = 0;

@@ -40,13 +40,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One seed's story of all keyed features together, on three whole brokers. An ordered ring feeds queues that draw
- * retries, deduplication, TTLs and limits. Consumers fail, die and are deployed. Operators change the ring, pause keys,
- * look at and move messages, retire and delete queues, and drain nodes. In most stories, nodes also crash, stall and are partitioned,
- * and some end with a node dead for good.
+ * A seeded simulation of all per-key features together, on three whole brokers. An ordered ring feeds queues with
+ * random settings for retries, deduplication, TTLs and limits. Consumers fail, die and are redeployed. Operators change
+ * the ring, pause keys, inspect and move messages, retire and delete queues, and drain nodes. With most seeds, nodes
+ * also crash, stall and are partitioned, and some runs end with a node permanently down.
  *
- * <p>In the end the running nodes must serve every key, no queue may wait, and every confirmed message must have been
- * processed, dead-lettered or counted as dropped. The {@link WorkLedger} checks order, duplicates, pauses and limits.
+ * <p>In the end the running nodes must serve every key, no ring wait may remain, and every confirmed message must have
+ * been processed, dead-lettered or counted as dropped. The {@link WorkLedger} checks order, duplicates, pauses and
+ * limits.
  */
 final class KeyedWorkStory extends Story {
     private static final List<String> QUEUES = List.of("a", "b", "c", "d");
@@ -55,10 +56,13 @@ final class KeyedWorkStory extends Story {
     private static final int STEPS = 50;
     private static final int MAX_UNANSWERED = 8;
 
-    /** A consumer rejects a message for good after this many failures, so that it ends also without a delivery limit. */
+    /**
+     * A consumer rejects a message without requeueing after this many failures, so that retries end even without a
+     * delivery limit.
+     */
     private static final int MAX_FAILURES = 2 * WorkQueue.DELIVERY_LIMIT;
 
-    /** The drops that a rule of some queue explains. */
+    /** The drop reasons that a queue's settings or its deletion explain. */
     private static final List<DropReason> RULES = List.of(
             DropReason.EXPIRED,
             DropReason.MAXLEN,
@@ -73,7 +77,7 @@ final class KeyedWorkStory extends Story {
     private final Map<String, Long> retiredAtMillis = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
 
-    /** If this is false, nodes leave only when operators plan it. */
+    /** Whether nodes crash, stall and are partitioned. Otherwise operators only drain them. */
     private final boolean hasFailures = !oneIn(3);
 
     private final boolean hasClassicQueues = oneIn(2);
@@ -186,7 +190,7 @@ final class KeyedWorkStory extends Story {
         }
     }
 
-    /** Returns leads now, because the controllers would do so only after most stories have ended. */
+    /** Returns queues to their preferred leaders now. The controllers would do so only after most runs have ended. */
     private void returnLeads(ClusteredNode node) {
         List<ReplicaRequest> requests = new ArrayList<>();
         for (QueueRecord queue : node.broker().vhost().queuesInOrder()) {
@@ -292,7 +296,7 @@ final class KeyedWorkStory extends Story {
         ask(node, RingCommands.retire(queue));
     }
 
-    /** Also while the command may be on its way. */
+    /** Whether a queue is retiring, or the command to retire it may still be in flight. */
     private boolean isRetiring(String queue) {
         return cluster.nowMillis() < retiredAtMillis.getOrDefault(queue, 0L) + 500
                 || retirements().anyMatch(retirement -> retirement.queue().equals(queue));
@@ -325,7 +329,7 @@ final class KeyedWorkStory extends Story {
         QUEUES.forEach(queue -> act(queue, Action.RESUME, key, () -> cluster.trace(queue + " resumes " + key)));
     }
 
-    /** Acts on a key at the queue's leader, if one runs. */
+    /** Pauses or resumes a key at the queue's leader, if one runs. */
     private void act(String queue, Action action, String key, Runnable done) {
         for (ClusteredNode node : running().toList()) {
             QueueRecord record = record(node, queue);
@@ -354,7 +358,10 @@ final class KeyedWorkStory extends Story {
                 .orElse(null);
     }
 
-    /** In a plain queue, a consumer could pass the messages that an operator looks at. */
+    /**
+     * Inspects messages as an operator does. Plain queues are skipped, because a consumer could overtake the inspected
+     * messages.
+     */
     private void look(ClusteredNode node, String name) {
         QueueRecord queue = record(node, name);
         if (queue != null && queues.get(name).isElastic()) {
@@ -516,7 +523,7 @@ final class KeyedWorkStory extends Story {
         }
     }
 
-    // The end.
+    // The final checks.
 
     /** Waits until a new message of each key has been processed, and no queue waits for another. */
     private void awaitEveryKey() {
@@ -538,7 +545,7 @@ final class KeyedWorkStory extends Story {
                                         node.broker().vhost().ringWaits().all().isEmpty()));
     }
 
-    /** Meanwhile consumers work, and an operator resumes paused keys. */
+    /** Waits for a condition, while consumers work and an operator resumes paused keys. */
     private void await(String what, BooleanSupplier condition) {
         cluster.await(what, () -> {
             work();

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A node gets back the leads that it has lost, once it has been available for a while. */
+/** Tests that a node leads its former queues again once it has been available for a while. */
 class LeaderReturnTest extends ReplicationScenario {
 
     /** Pauses the first leader until it is replaced, although it is healthy. */
@@ -55,7 +55,7 @@ class LeaderReturnTest extends ReplicationScenario {
     }
 
     @Test
-    void aNodeThatFailsAgainWaitsTwiceAsLong() throws IOException {
+    void aNodeThatFailsAgainWaitsTwiceAsLongToLeadAgain() throws IOException {
         start(3);
 
         failOverFalsely();
@@ -66,7 +66,7 @@ class LeaderReturnTest extends ReplicationScenario {
     }
 
     @Test
-    void aNodeThatKeepsFailingGetsNoLead() throws IOException {
+    void aNodeThatKeepsFailingDoesNotLeadAgain() throws IOException {
         start(3);
         failOverFalsely();
         long epoch = queue.set().epoch();
@@ -93,7 +93,7 @@ class LeaderReturnTest extends ReplicationScenario {
     }
 
     @Test
-    void manyLeadsReturnInBatchesAndEachNodeLogsOneLine() throws IOException {
+    void manyQueuesReturnToTheirLeaderInBatchesWithOneLogLinePerNode() throws IOException {
         start(3);
         declareOnLeader(299);
         Catalog catalog = follower.broker().broker().catalog();

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the decisions of all nodes, and checks that each request has the same result everywhere, in the same order. A
- * ring's history entry names the client that made the change, so that the clients' answers can be compared with that
- * order.
+ * Records the results of requests on all nodes, and checks that each request has the same result everywhere, in the
+ * same order. A ring's history entry names the client that made the change, so that the clients' answers can be
+ * compared with that order.
  */
 final class LogHistory {
     private record RequestId(Object origin, long number) {}
@@ -24,7 +24,7 @@ final class LogHistory {
     private final Map<RequestId, Decided> requests = new HashMap<>();
     private final Map<String, Integer> positions = new HashMap<>();
 
-    /** The place of a client's ring change in the order of decisions. */
+    /** The position of a client's ring change among all applied requests; -1 if it was not applied. */
     int position(String mark) {
         return positions.getOrDefault(mark, -1);
     }
@@ -33,7 +33,7 @@ final class LogHistory {
         return requests.size();
     }
 
-    /** Watches a node that starts. */
+    /** Wraps the recorder of a starting node, to check the results that it records. */
     CatalogRecorder watch(String node, CatalogRecorder recorder) {
         return new CatalogRecorder() {
             private int last = -1;
@@ -50,7 +50,7 @@ final class LogHistory {
                 if (recorded && decided.size() == 1 && !isDifference(decision)) {
                     last = note(node, decided.get(0), decision, last);
                 } else if (!decided.isEmpty()) {
-                    last = -1; // A snapshot has brought the decisions of other nodes all at once.
+                    last = -1; // A snapshot has installed the results of many requests at once.
                 }
                 return recorded;
             }
@@ -77,7 +77,7 @@ final class LogHistory {
         };
     }
 
-    /** The changes that install a snapshot have no separate list with history entries. */
+    /** Whether these changes install a snapshot. Such changes have no separate list with history entries. */
     @SuppressWarnings("ReferenceEquality") // Equal lists could also mean that a decision has no history entries.
     private static boolean isDifference(CatalogLog.Decision decision) {
         return decision.changes() == decision.noted();

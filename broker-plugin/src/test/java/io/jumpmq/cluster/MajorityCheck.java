@@ -8,7 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Liveness: while a minority of the nodes keeps its faults, each quorum queue with a majority on the others serves. */
+/**
+ * Checks liveness: while a minority of the nodes stays faulty, each quorum queue that has a majority on the others
+ * confirms publishes.
+ */
 record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, EventCounts counts) {
     /** Clients wait this long for a leader. */
     private static final long LIMIT_MILLIS = FailoverQueue.TIMEOUT_MILLIS;
@@ -26,7 +29,10 @@ record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, Even
         }
     }
 
-    /** A queue that is still growing has promised fewer copies, and may need a particular replica. */
+    /**
+     * Whether a queue has a majority on the healthy nodes. One that is still adding replicas may depend on a single
+     * faulty replica.
+     */
     private boolean hasMajority(QueueHistory queue) {
         ReplicaSet set = queue.set();
         long lost =
@@ -34,7 +40,10 @@ record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, Even
         return lost < set.minimum() && set.replicas().size() - lost >= set.minimum();
     }
 
-    /** One node suffices: the cluster may have excluded the healthy end of a cut link. */
+    /**
+     * Whether the queue has confirmed a publish through any healthy node. One suffices, because the cluster may have
+     * excluded the healthy end of a cut link.
+     */
     private boolean serves(QueueHistory queue, Map<ClusteredNode, QueueClient> publishers) {
         publishers.values().removeIf(client -> !client.isOpen());
         for (ClusteredNode node : cluster.nodes()) {

@@ -151,7 +151,7 @@ class MessageCodecTest {
     }
 
     @Test
-    void everyMessageKeepsItsBytesAndDecodingErrors() throws IOException {
+    void everyMessageHasTheReleasedEncodingAndDecodingErrors() throws IOException {
         WireSamples samples = new WireSamples();
         for (RaftMessage message : messages()) {
             String name = message.getClass().getSimpleName().replaceAll("Default|OrBuilder", "");

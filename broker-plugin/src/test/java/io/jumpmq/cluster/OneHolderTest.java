@@ -7,13 +7,19 @@ import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A consumer keeps its deliveries until its node has answered the leader or is declared down. */
+/**
+ * Tests that a consumer's deliveries go to no other consumer until its node has resumed at the leader or is declared
+ * down.
+ */
 class OneHolderTest extends ReplicationScenario {
     private ClusteredNode origin;
     private QueueClient holder;
     private QueueClient standby;
 
-    /** The holder's node has no replica, so its stalls delay no hand-over. */
+    /**
+     * Starts a cluster with a consumer that holds deliveries. Its node has no replica, so its stalls delay no leader
+     * transfer.
+     */
     private void startWithHolder() throws IOException {
         start(4, Map.of("x-single-active-consumer", true), node -> node.loops(3));
         origin = bystanders().get(0);
@@ -36,7 +42,7 @@ class OneHolderTest extends ReplicationScenario {
     }
 
     @Test
-    void aNewLeaderWaitsForAStalledProcess() throws IOException {
+    void aNewLeaderKeepsTheDeliveriesOfABrieflyStalledNode() throws IOException {
         startWithHolder();
         faults.stall(origin, 1_500);
         faults.crash(leader);
@@ -45,7 +51,7 @@ class OneHolderTest extends ReplicationScenario {
     }
 
     @Test
-    void aNewLeaderWaitsForAsLongAsTheNodeIsUp() throws IOException {
+    void aNewLeaderKeepsANodesDeliveriesForAsLongAsTheNodeIsUp() throws IOException {
         startWithHolder();
         stallLoops(origin, 12_000);
         faults.crash(leader);
@@ -54,7 +60,7 @@ class OneHolderTest extends ReplicationScenario {
     }
 
     @Test
-    void theWaitEndsWhenTheNodeIsDeclaredDown() throws IOException {
+    void aNodesDeliveriesAreRedeliveredWhenItIsDeclaredDown() throws IOException {
         startWithHolder();
         faults.pause(origin);
         faults.crash(leader);
@@ -88,7 +94,7 @@ class OneHolderTest extends ReplicationScenario {
     }
 
     @Test
-    void aLaneMayBreakAgainWhileTheLeaderWorksOnAResumption() throws IOException {
+    void aConsumerKeepsItsDeliveriesIfItsLaneBreaksDuringAResumption() throws IOException {
         startWithHolder();
         QueueRecord record = leader.broker().vhost().queue(queue.name);
         faults.stall(leader, leader.broker().broker().queues().loopOf(record), 1_400);
@@ -100,9 +106,9 @@ class OneHolderTest extends ReplicationScenario {
         expectTheHolderToContinue();
     }
 
-    /** Its new incarnation is up before the leader asks for the first time. */
+    /** The node's new incarnation is up before the leader first requests a resumption. */
     @Test
-    void theClaimsOfARestartedNodeEnd() throws IOException {
+    void theDeliveriesOfARestartedNodeGoToAnotherConsumer() throws IOException {
         startWithHolder();
         faults.crash(origin);
         faults.start(origin);
@@ -110,7 +116,9 @@ class OneHolderTest extends ReplicationScenario {
         cluster.await("the takeover", 2_500, () -> standby.deliveries.size() == 3);
     }
 
-    /** Loops without work for the queue have stopped their own attempts by then. */
+    /**
+     * By the time that the leader starts, loops without work for the queue have stopped their own attempts to resume.
+     */
     @Test
     void aLeaderThatStartsLateRequestsTheResumptions() throws IOException {
         startWithHolder();

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Each bind takes keys from all queues of the ring, but the work of a burst of binds must not grow with its square. */
+/**
+ * Each new binding takes keys from all queues of an ordered ring, but the work of many bindings must not grow
+ * quadratically.
+ */
 class OrderedBindsTest extends SimulatedRing {
     private static final int COUNT = 400;
 

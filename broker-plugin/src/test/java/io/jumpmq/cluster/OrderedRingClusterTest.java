@@ -22,7 +22,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
 
     private final List<RingClient> clients = new ArrayList<>();
 
-    /** This node leads the catalog, so a node that does not hear it lags. */
+    /** The catalog's leader. A node that is cut off from it has an outdated catalog. */
     private ClusteredNode stable;
 
     private ClusteredNode third;
@@ -59,7 +59,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void aNodeThatLagsRoutesAgainAndDelaysNoOtherExchange() throws IOException {
+    void aNodeWithAnOutdatedRingReroutesItsPublishesAndDelaysNoOtherExchange() throws IOException {
         start("classic");
         RingClient consumer = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
@@ -77,7 +77,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void aLostRefusalIsRepeatedAlthoughALaterPublishWasTaken() throws IOException {
+    void aRefusedPublishIsReroutedAfterAFailoverAlthoughALaterOneWasAccepted() throws IOException {
         start("quorum");
         RingClient consumer = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
@@ -98,7 +98,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
         assertThat(consumer.held()).containsExactly("refused");
     }
 
-    /** The third node publishes to queue a, and hears nothing from then on. Returns the consumer of a. */
+    /** Lets the third node publish to queue a while no answer reaches it. Returns the consumer of a. */
     private RingClient publishUnanswered(RingClient publisher, Runnable publish) {
         RingClient losing = connect(stable).consume("a", 0);
         publisher.publish("key", "first");
@@ -130,10 +130,10 @@ class OrderedRingClusterTest extends ReplicationScenario {
         assertThat(gaining.held()).isEmpty();
     }
 
-    /** The answers to the third node are lost with its lanes, and it resends. */
+    /** Breaks the third node's lanes, so that the answers in them are lost and it resends. */
     private void loseAnswers(boolean leaderFails) {
         if (leaderFails) {
-            // As the next leader, it would lack all that it has missed.
+            // Wait until the third node is out of sync: as the next leader, it would lack all that it has missed.
             cluster.await(
                     "the third node's removal",
                     () -> !stable.broker()
@@ -152,7 +152,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
 
     @ParameterizedTest(name = "leader fails: {0}")
     @ValueSource(booleans = {false, true})
-    void aRefusalIsRememberedBesideConsumedPublishes(boolean fails) throws IOException {
+    void aResendReroutesTheRefusedPublishAndDuplicatesNoConsumedOne(boolean fails) throws IOException {
         start("quorum");
         RingClient gaining = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
@@ -189,7 +189,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void aPublishThatOnlyTheFailedLeaderHadIsFlaggedInItsNewQueue() throws IOException {
+    void aPublishThatOnlyTheFailedLeaderHadIsFlaggedRedeliveredInItsNewQueue() throws IOException {
         start("quorum");
         RingClient gaining = connect(stable).consume("b", 0);
         RingClient publisher = connect(third);
@@ -208,7 +208,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void theGainingQueueTimesOutALosingQueueThatIsDown() throws IOException {
+    void theRingWaitForAQueueThatIsDownTimesOut() throws IOException {
         start("classic");
         List<QueueEvent> events = new ArrayList<>();
         stable.broker().broker().queues().reportTo((queue, event) -> events.add(event));

@@ -23,9 +23,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * One seed's story of an ordered ring on three whole brokers. Its weights change while clients of all nodes publish,
- * consume and requeue, keys are delayed and paused, and nodes crash, lag and are partitioned. In the end every confirmed message must have been
- * processed, for the first time, after all earlier ones of its channel and key, and no queue may still wait.
+ * A seeded simulation of an ordered ring on three whole brokers. Its weights change while clients of all nodes publish,
+ * consume and requeue, keys are delayed and paused, and nodes crash, lag and are partitioned. In the end every
+ * confirmed message must have been first processed after all earlier ones of its channel and key, and no ring wait may
+ * remain.
  */
 final class OrderedRingStory extends Story {
     private static final List<String> QUEUES = List.of("a", "b", "c", "d");
@@ -40,7 +41,7 @@ final class OrderedRingStory extends Story {
     private final Map<String, NodeId> leaders = new HashMap<>();
     private final Map<RingClient, String> consumers = new LinkedHashMap<>();
 
-    /** The place of each message in the order of first processing. A message is its key, a space and a number. */
+    /** The order in which the messages were first processed, by body. A body is the key, a space and a number. */
     private final Map<String, Integer> processed = new HashMap<>();
 
     /** The queue whose consumers process nothing. */
@@ -136,7 +137,7 @@ final class OrderedRingStory extends Story {
         }
     }
 
-    /** Acts on one key of a queue, on each node that believes to lead it. */
+    /** Pauses or resumes a random key of a queue, on each node that believes that it leads the queue. */
     private void act(String name, Action action) {
         byte[] key = ("k" + random.nextInt(KEYS)).getBytes(UTF_8);
         for (ClusteredNode node : cluster.nodes()) {
@@ -191,7 +192,10 @@ final class OrderedRingStory extends Story {
         }
     }
 
-    /** Each queue has two consumers. They take one message at a time, so that a requeue reorders none. */
+    /**
+     * Keeps two consumers on each queue, and lets each settle a delivery. Their prefetch is 1, so that a requeue
+     * reorders nothing.
+     */
     private void consume() {
         clients().filter(RingClient::isOpen).forEach(RingClient::listen);
         publishers.values().removeIf(client -> !client.isOpen());

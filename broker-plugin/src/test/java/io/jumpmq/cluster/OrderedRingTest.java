@@ -32,7 +32,7 @@ class OrderedRingTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void theGainingQueueWaitsUntilOlderMessagesAreSettledForGood(Map<String, Object> kind) throws IOException {
+    void aKeysNewQueueWaitsUntilTheOldQueuesMessagesAreAcknowledged(Map<String, Object> kind) throws IOException {
         start(kind);
         RingClient losing = consume("a");
         RingClient gaining = consume("b");
@@ -52,7 +52,7 @@ class OrderedRingTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void barriersSurviveACrashAndAnUrgentMessageBehindOneBlocksNoOlder(Map<String, Object> kind) throws IOException {
+    void ringWaitsSurviveACrashAndAHeldHighPriorityMessageBlocksNoOlderOne(Map<String, Object> kind) throws IOException {
         start(kind);
         moveTo("b");
         publish("new");
@@ -94,7 +94,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void aDeletedQueuePassesItsWaitOn() throws IOException {
+    void aKeyStillWaitsForItsFirstQueueAfterItsSecondIsDeleted() throws IOException {
         start(Map.of());
         moveTo("b");
         delete("b");
@@ -104,7 +104,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void deletingTheLosingQueueOpensTheGate() throws IOException {
+    void deletingAKeysOldQueueEndsTheRingWait() throws IOException {
         start(Map.of());
         moveTo("b");
         publish("new");
@@ -113,7 +113,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void aReleaseOpensAllGates() throws IOException {
+    void releasingTheRingEndsAllItsWaits() throws IOException {
         start(Map.of());
         moveTo("b");
         moveTo("c");
@@ -123,7 +123,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void onlyAQueueThatCouldSettleAndDoesNotTimesOut() throws IOException {
+    void aRingWaitTimesOutOnlyForAQueueThatCanDeliverButSettlesNothing() throws IOException {
         start(Map.of());
         publish("stuck");
         moveTo("b");
@@ -167,7 +167,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void aQueueThatNeverDrainsLimitsTheChangesButNotRemovals() throws IOException {
+    void aQueueThatNeverDrainsBlocksRingChangesAfterAThousandButCanBeDeleted() throws IOException {
         start(Map.of());
         Catalog catalog = new Catalog(node.broker().catalog().exchangeTypes(), CatalogObserver.NONE);
         catalog.applyAll(node.broker().catalog().snapshot());

@@ -32,7 +32,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    void aLargeRequestGetsMoreTime() {
+    void aLargeRequestHasLongerResendAndAnswerTimeouts() {
         ask(1, false);
         ask(5_000, false); // The request has more than half a million bytes, which add ten seconds.
         requests.hand(1, 0, handed -> {});
@@ -54,7 +54,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    void aRefusalEndsASequenceAndItsRepetitionChangesNothing() {
+    void aRefusalEndsASequenceAndRepeatedOutcomesAreIgnored() {
         ask(3, true);
         ask(1, false);
         Outcome refused = new Outcome.TooLarge(2, 1);

@@ -94,7 +94,7 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aPausedKeyThatStaysDoesNotStopTheGainingQueue(boolean crashes) throws IOException {
+    void aPausedKeyThatDoesNotMoveDoesNotDelayTheNewQueue(boolean crashes) throws IOException {
         declare(0, ELASTIC, Map.of());
         act("a", PAUSE, STAYING);
         publish(STAYING, "stays");
@@ -116,7 +116,7 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
     }
 
     @Test
-    void aNewLeaderWarnsOfThePausedKeysThatHaveLeft() throws IOException {
+    void aNewLeaderWarnsOfPausedKeysThatHaveMovedToAnotherQueue() throws IOException {
         declare(0, ELASTIC, Map.of());
         act("a", PAUSE, MOVING);
         act("a", PAUSE, STAYING);
@@ -159,7 +159,7 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
     }
 
     @Test
-    void aPausedKeyThatLeavesAndReturnsStopsTheQueueBetween() throws IOException {
+    void aPausedKeyThatMovesAwayAndBackBlocksTheIntermediateQueue() throws IOException {
         declare(0, ELASTIC, Map.of());
         act("a", PAUSE, MOVING);
         publish(MOVING, "old");
@@ -173,7 +173,7 @@ class ParkedKeysOnRingsTest extends SimulatedRing {
     }
 
     @Test
-    void aKeyOfAnotherKindThanTheRingsMayMove() throws IOException {
+    void aPausedKeyCountsAsMovedIfTheQueueHashesAnotherFieldThanTheRing() throws IOException {
         declare(0, Map.of("x-elastic", true, "x-hash-header", "tenant"), Map.of());
         act("a", PAUSE, "");
         publish(MOVING, "old");

@@ -94,7 +94,7 @@ class PropagationTest {
         return cluster.nowMillis() - began;
     }
 
-    /** The node falls silent, and the others' links to it have not timed out yet. */
+    /** Cuts off the third node. The others' links to it do not time out yet. */
     private void stallThird() {
         for (ClusteredNode other : List.of(leader, follower)) {
             cluster.network().cut(third.place(), other.place());

@@ -25,7 +25,7 @@ final class QueueClient implements SimulatedClient.Listener {
     private static final MessageProperties TRANSIENT =
             new MessageProperties(null, null, null, 1, null, null, null, null, null, null, null, null, null, null);
 
-    /** A delivery; {@code wasConfirmed} tells whether its publisher had the confirm by then. */
+    /** A delivery; {@code wasConfirmed} tells whether its publisher had received the confirm by then. */
     record Delivery(long tag, String name, boolean redelivered, long count, long atMillis, boolean wasConfirmed) {}
 
     final ClusteredNode node;
@@ -99,7 +99,7 @@ final class QueueClient implements SimulatedClient.Listener {
         ask(new Method.QueuePurge(queue.name, false));
     }
 
-    /** Acknowledges all that it holds in a transaction. */
+    /** Acknowledges all its unsettled deliveries in a transaction. */
     void commitAcks() {
         peer.send(CHANNEL, new Method.TxSelect());
         ackAll();
@@ -138,7 +138,7 @@ final class QueueClient implements SimulatedClient.Listener {
         return deliveries.stream().map(Delivery::name).toList();
     }
 
-    /** The delivery that keeps a message from being delivered: of that message, or in an elastic queue of its bucket. */
+    /** This client's unsettled delivery of a message or, in an elastic queue, of its bucket; null if there is none. */
     Delivery holding(String name) {
         for (Delivery delivery : held.values()) {
             if (queue.isElastic ? queue.bucketOf(delivery.name) == queue.bucketOf(name) : delivery.name.equals(name)) {
@@ -215,7 +215,7 @@ final class QueueClient implements SimulatedClient.Listener {
                 || method instanceof Method.TxCommitOk) {
             awaitedAnswers--;
         } else if (method instanceof Method.ChannelClose || method instanceof Method.BasicCancel) {
-            if (!isPurging) { // A purge that a lost leader may have done cannot be repeated.
+            if (!isPurging) { // A failed purge is expected: one that a lost leader may have executed cannot be repeated.
                 cluster.refused(this, method.toString());
             }
             close();

@@ -30,7 +30,7 @@ final class QueueHistory {
     final boolean isQuorum;
     final boolean refusesPublishes;
 
-    /** The queue that takes its dead letters at least once; null: it has none. */
+    /** The queue that receives this queue's at-least-once dead letters; null if there is none. */
     final QueueHistory deadLetters;
 
     /** Confirmed messages that the queue must still hold, or have dead-lettered. */
@@ -64,7 +64,7 @@ final class QueueHistory {
 
     // The catalog.
 
-    /** A node has applied a log entry and now has this record. */
+    /** Checks and records the queue's state, as a node has it after a log entry. */
     void observe(QueueRecord queue) {
         ReplicaSet set = queue.replicas();
         if (set == null) {
@@ -109,7 +109,7 @@ final class QueueHistory {
         }
     }
 
-    /** An operator will choose a leader that is not in sync. */
+    /** Allows a leader that was not in sync, because an operator is about to force one. */
     void expectForcedLeader() {
         isForced = true;
     }
@@ -145,7 +145,7 @@ final class QueueHistory {
 
     // The clients.
 
-    /** Messages with one key stay in order. All messages of a plain queue have the same. */
+    /** A message's key, within which order must hold. All messages of a plain queue have the same key. */
     String keyOf(String message) {
         return isElastic ? "k" + Math.floorMod(message.hashCode(), 7) : "";
     }
@@ -174,20 +174,20 @@ final class QueueHistory {
         }
     }
 
-    /** The message may leave for good from now on. */
+    /** Allows a message to be missing from the queue from now on. */
     void release(String message) {
         released.add(message);
         owed.remove(message);
     }
 
-    /** A node has lost its memory. */
+    /** Allows the transient messages to be lost, if the node that crashed had a replica in sync. */
     void crashed(NodeId node) {
         if (isInSync(node)) {
             transients.forEach(this::release);
         }
     }
 
-    /** Until its answer comes, a purge may remove any message. */
+    /** Allows all messages to be missing, including those published before the purge is answered. */
     void purgeBegan() {
         purges++;
         published.forEach(this::release);

@@ -58,7 +58,10 @@ final class RaftInvariants {
         return engineFailures;
     }
 
-    /** Election safety, and leader completeness: what was committed in earlier terms is in the log of the leader. */
+    /**
+     * Checks election safety and leader completeness: a term has one leader, whose log has everything committed in
+     * earlier terms.
+     */
     void elected(NodeName leader, int term, SimulatedRaftStore store) {
         NodeName other = leaders.putIfAbsent(term, leader);
         if (other == null) {
@@ -77,7 +80,7 @@ final class RaftInvariants {
         });
     }
 
-    /** Log matching: the same index and term is the same operation, after the same one. */
+    /** Checks log matching: entries with the same index and term have the same operation and the same predecessor. */
     void appended(NodeName node, LogEntry entry, int previousTerm) {
         Position position = new Position(entry.getIndex(), entry.getTerm());
         Appended first = appended.putIfAbsent(position, new Appended(entry.getOperation(), previousTerm));
@@ -92,7 +95,10 @@ final class RaftInvariants {
         }
     }
 
-    /** Operations that were serialized are equal on two nodes, but no longer identical. */
+    /**
+     * Whether two operations are the same. Serialized ones are compared by value, because they are distinct objects on
+     * each node.
+     */
     private static boolean areSame(Object one, Object other) {
         if (one instanceof UpdateRaftGroupMembersOp change && other instanceof UpdateRaftGroupMembersOp same) {
             return change.getEndpoint().equals(same.getEndpoint()) && change.getMode() == same.getMode();
@@ -100,7 +106,7 @@ final class RaftInvariants {
         return one == other || (one instanceof byte[] && Objects.deepEquals(one, other));
     }
 
-    /** A leader whose log has a gap cannot bring a follower up to date from there. */
+    /** Checks that a snapshot has left no gap in the log. A leader cannot bring a follower up to date across one. */
     void tookSnapshot(NodeName node, RaftLog log) {
         for (long index = log.snapshotIndex(); index > 0 && log.containsLogEntry(index); index--) {
             if (log.getLogEntry(index) == null) {
@@ -117,7 +123,10 @@ final class RaftInvariants {
         }
     }
 
-    /** State machine safety: no two nodes apply different operations at an index. The first that applies one has committed it. */
+    /**
+     * Checks state machine safety: no two nodes apply different operations at an index. The first node to apply an
+     * entry has committed it.
+     */
     void applied(NodeName node, long index, SimulatedRaftStore store, Object operation) {
         Applied first = applied.putIfAbsent(index, new Applied(store.termOf(index), store.term(), operation));
         if (first != null && !areSame(first.operation(), operation)) {

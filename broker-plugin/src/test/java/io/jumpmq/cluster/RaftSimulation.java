@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** One seed's story: clients use a cluster during faults, and then the faults end and the cluster must converge. */
+/**
+ * A seeded simulation of Raft: clients use a cluster during faults, and then the faults end and the cluster must
+ * converge.
+ */
 final class RaftSimulation {
     private static final int CLIENTS = 3;
     private static final long TROUBLED_MILLIS = 40_000;
@@ -22,8 +25,8 @@ final class RaftSimulation {
         SplittableRandom random = new SplittableRandom(seed);
         int founders = new int[] {1, 3, 3, 3, 5, 5}[random.nextInt(6)];
         SimulatedNetwork.Kind kind = new SimulatedNetwork.Kind(random.nextBoolean(), random.nextBoolean());
-        // The engine keeps a tenth of this many entries before a snapshot: in the second case, more than lie between
-        // snapshots by size.
+        // A snapshot keeps a tenth of this many earlier entries. With the larger values, that exceeds the distance
+        // between two snapshots by size.
         int commitsPerSnapshot = random.nextInt(3) > 0 ? 5 + random.nextInt(40) : 100 + random.nextInt(400);
         cluster = new SimulatedCluster(founders, commitsPerSnapshot, random.split(), kind, flaws);
         history = new History(cluster.invariants());
@@ -55,7 +58,7 @@ final class RaftSimulation {
         cluster.invariants().check();
     }
 
-    /** An operator stops the nodes that were removed. */
+    /** Stops the nodes that were removed, as an operator would. */
     private void stopFormerMembers() {
         SimulatedNode leader = cluster.leader();
         if (leader != null) {

@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * The faults of a {@link ReplicatedCluster}. It remembers when they happened, because some promises hold only in calm times: a single
- * node's crash is calm for a quorum queue, and any other fault is not.
+ * Injects faults into a {@link ReplicatedCluster}. It records when they happened, because some guarantees are checked
+ * only during <i>calm</i> periods, without a recent fault. For a quorum queue, the crash of a single node still counts
+ * as calm.
  */
 final class ReplicaFaults {
     /** How long links, elections and backoff may need after a fault has ended. */
@@ -71,7 +72,7 @@ final class ReplicaFaults {
         lastTroubleMillis = cluster.nowMillis();
     }
 
-    /** Notes the faults that still last. */
+    /** Ends the stalls that are over, and records the current time for the faults that still last. */
     void note() {
         stalledDisks.forEach(
                 (node, since) -> node.clusterNode().setDiskStalled(cluster.nowMillis() - since >= WATCHDOG_MILLIS));
@@ -104,7 +105,7 @@ final class ReplicaFaults {
 
     // Processes.
 
-    /** A kill or a power loss. */
+    /** Simulates a killed process or a power loss. */
     void crash(ClusteredNode node) {
         if (cluster.nowMillis() - lastCrashMillis < AFTERMATH_MILLIS / 2) {
             lastTroubleMillis = cluster.nowMillis();
@@ -200,7 +201,7 @@ final class ReplicaFaults {
 
     // Disks.
 
-    /** The node's store writes nothing until {@link #healDisk}. */
+    /** Stops the node's store from writing until {@link #healDisk}. */
     void stallDisk(ClusteredNode node) {
         trouble("stalled disks", "stall the disk of " + node.name());
         badDisks.add(node);
@@ -208,7 +209,10 @@ final class ReplicaFaults {
         node.broker().stallDisk(Integer.MAX_VALUE);
     }
 
-    /** As {@link #stallDisk}, and the catalog's loop hangs too, as in a flush. Its event loops still serve clients. */
+    /**
+     * Like {@link #stallDisk}, but the catalog's loop hangs too, as in a flush. The other event loops still serve
+     * clients.
+     */
     void freezeDisk(ClusteredNode node) {
         stallDisk(node);
         trouble("frozen disks", "freeze the disk of " + node.name());
@@ -237,10 +241,10 @@ final class ReplicaFaults {
     }
 
     /**
-     * Flips a bit in a message's record. Does nothing if no later flush vouches for that record: after a power loss the store could not
-     * tell the damage from a torn write.
+     * Flips a bit in a message's record. It does nothing if the record is in the last flush, because after a power loss
+     * the store could not tell that damage from a torn write.
      *
-     * @return whether it did
+     * @return whether it damaged the record
      */
     boolean damage(ClusteredNode node, String message) {
         String text = message + QueueClient.END_OF_NAME;
@@ -279,7 +283,7 @@ final class ReplicaFaults {
         return node.disks().crash(random);
     }
 
-    /** Sets the disks of a node that is down back to an image. Its classic queues lose their later messages. */
+    /** Replaces the disks of a node that is down with an earlier copy. Its classic queues lose their later messages. */
     void restore(ClusteredNode node, SimulatedDisks image) {
         trouble("restored images", "restore the image of " + node.name());
         for (QueueHistory queue : cluster.queues()) {
@@ -296,7 +300,7 @@ final class ReplicaFaults {
         return restored.contains(node);
     }
 
-    /** The node and its disk are gone for good, and so are its classic queues. */
+    /** Removes a node and its disk permanently, and with them its classic queues. */
     void wipe(ClusteredNode node) {
         if (node.isUp()) {
             crash(node);
@@ -311,7 +315,7 @@ final class ReplicaFaults {
         cluster.brokers.lose(node);
     }
 
-    /** Has a node ask the cluster to forget the wiped nodes; an answer may be lost or negative. */
+    /** Asks a node to forget the wiped nodes, without waiting. The request may be lost or refused. */
     void forgetWiped(ClusteredNode asked) {
         wiped.removeIf(gone -> asked.broker().broker().catalog().cluster().member(gone) == null);
         for (NodeId gone : wiped) {

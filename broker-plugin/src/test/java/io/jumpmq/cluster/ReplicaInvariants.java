@@ -22,17 +22,20 @@ import java.util.function.Function;
  * Checks what the replicas of one queue have flushed, as the store's recovery reads it from their disks:
  *
  * <ul>
- *   <li>a confirmed message that has not left for good is on every undamaged replica in sync;
- *   <li>a safe deletion is never undone, and a safe delivery count never falls;
- *   <li>a position names one message, which has the bucket of its key;
- *   <li>no replica holds a publish twice, or a publisher's messages out of order.
+ * <li>a confirmed message that was not acknowledged, purged or dropped is on every undamaged replica in sync;
+ * <li>a safe deletion is never undone, and a safe delivery count never falls;
+ * <li>a position belongs to one message, which has the bucket of its key;
+ * <li>no replica holds a publish twice, or a publisher's messages out of order.
  * </ul>
  */
 final class ReplicaInvariants {
-    /** The version of the replica set under which it was observed. */
+    /** A message's safe delivery count, with the version of the replica set under which it was observed. */
     private record SafeCount(long position, int count, long version) {}
 
-    /** A publish whose confirm was lost is enqueued again, at another position, if it has left the queue meanwhile. */
+    /**
+     * The safe deletion of a message at a position. The same message may return at another position, if it is resent
+     * after a lost confirm.
+     */
     private record SafeDeletion(long position, long version) {}
 
     private record Content(List<Stored> source, Map<String, Stored> byName) {}
@@ -53,7 +56,9 @@ final class ReplicaInvariants {
     private boolean takesDeadLetters;
 
     /**
-     * @param nodes gives null for a node whose disk is gone or was just set back
+     * Creates the checks for one queue.
+     *
+     * @param nodes gives null for a node whose disk is gone or was just restored
      * @param damaged the messages whose records a test has damaged on each node
      */
     ReplicaInvariants(
@@ -107,7 +112,10 @@ final class ReplicaInvariants {
         return damaged.getOrDefault(replica.node(), Set.of()).contains(message);
     }
 
-    /** The leader waits for a replica from the moment that it proposes its addition, which no catalog shows. */
+    /**
+     * Forgets what seemed safe just before a replica joined the in-sync set. The leader was already waiting for that
+     * replica, which no catalog shows.
+     */
     private void forgetWhatANewcomerDelayed(List<Replica> inSync) {
         Set<NodeId> now = new HashSet<>();
         inSync.forEach(replica -> now.add(replica.node()));
@@ -171,7 +179,7 @@ final class ReplicaInvariants {
         return safelyDeleted.containsKey(message);
     }
 
-    /** What a replica has flushed, by name, in the order of the positions. */
+    /** The messages that a replica has flushed, by name, in the order of their positions. */
     Map<String, Stored> flushed(Replica replica) {
         ClusteredNode node = nodes.apply(replica.node());
         if (node == null) {
@@ -227,7 +235,7 @@ final class ReplicaInvariants {
         return new String(body, 0, end, ISO_8859_1);
     }
 
-    /** Whether all replicas have flushed the same, except for records that a test has damaged. */
+    /** Whether all replicas have flushed the same messages, except for records that a test has damaged. */
     boolean areEqual() {
         Set<String> ignored = new HashSet<>();
         damaged.values().forEach(ignored::addAll);

@@ -32,8 +32,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A {@link ClusterOfBrokers} with queues, clients and faults, for stories and for directed tests of replication. While it runs, it checks
- * what catalogs decide ({@link QueueHistory}), what replicas have flushed ({@link ReplicaInvariants}) and what clients see.
+ * A {@link ClusterOfBrokers} with queues, clients and faults, for seeded and for scripted tests of replication. While
+ * it runs, it checks the catalogs' replica sets ({@link QueueHistory}), what replicas have flushed ({@link
+ * ReplicaInvariants}) and what clients see.
  */
 final class ReplicatedCluster {
     static final String VHOST = SimulatedNode.VHOST;
@@ -81,7 +82,7 @@ final class ReplicatedCluster {
 
     // Nodes.
 
-    /** Starts this many nodes, and waits until they have their votes and can replicate. */
+    /** Starts this many nodes, and waits until the voters are chosen and the cluster can replicate queues. */
     void start(int count, Consumer<ClusteredNode> setUp) throws IOException {
         await("the first node", add(setUp)::hasBegun);
         for (int i = 1; i < count; i++) {
@@ -114,7 +115,7 @@ final class ReplicatedCluster {
         return brokers.nodes();
     }
 
-    /** Null for a node that was wiped. */
+    /** The node with this id; null if it was wiped. */
     ClusteredNode node(NodeId id) {
         for (ClusteredNode node : nodes()) {
             if (node.id().equals(id)) {
@@ -255,7 +256,7 @@ final class ReplicatedCluster {
         clients.stream().filter(client -> client.node == node).forEach(QueueClient::close);
     }
 
-    /** The broker has nacked a publish, cancelled a consumer or closed a channel. */
+    /** Checks that an outage explains why the broker has nacked a publish, cancelled a consumer or closed a channel. */
     void refused(QueueClient client, String how) {
         if (client.nacked.size() <= 1) {
             trace(client + " gets " + how);
@@ -266,7 +267,7 @@ final class ReplicatedCluster {
         }
     }
 
-    /** Checks that no other consumer holds the message, or its bucket, by a claim that still counts. */
+    /** Checks that no other consumer still holds the delivered message or its bucket, unless a fault explains it. */
     void delivered(QueueClient client, QueueClient.Delivery delivery) {
         counts.add(delivery.redelivered() ? "redeliveries" : "first deliveries");
         for (QueueClient other : clients) {
@@ -281,7 +282,10 @@ final class ReplicatedCluster {
         }
     }
 
-    /** Whether the node of a quorum queue's client has neither been declared down nor given up since a delivery. */
+    /**
+     * Whether a quorum queue's client must still hold a delivery: its node was not declared down since, and the queue
+     * has had no long outage.
+     */
     private boolean staysUp(QueueClient client, QueueClient.Delivery since) {
         return client.queue.isQuorum
                 && declaredDownMillis.getOrDefault(client.node.id(), -1L) < since.atMillis()
@@ -290,7 +294,7 @@ final class ReplicatedCluster {
 
     // Time.
 
-    /** Runs, and checks the disks at the end and after each change of a replica set. */
+    /** Advances the time, and checks the disks after each change of a replica set and at the end. */
     void run(long millis) {
         for (long left = millis; left > 0; left -= TICK_MILLIS) {
             tick(Math.min(left, TICK_MILLIS));
@@ -317,7 +321,7 @@ final class ReplicatedCluster {
         }
     }
 
-    /** Rises with each change of a replica set. */
+    /** A sum that rises with each change of a replica set. */
     long versions() {
         long sum = 0;
         for (QueueHistory queue : queues.keySet()) {
@@ -348,7 +352,7 @@ final class ReplicatedCluster {
         checkDisks();
     }
 
-    // The end.
+    // The final checks.
 
     /** Ends all faults. Then every request must be answered, all replicas must become equal, and no confirmed message may be missing. */
     void healAndCheck() throws IOException {
@@ -427,7 +431,10 @@ final class ReplicatedCluster {
         publisher.close();
     }
 
-    /** A transient message is on no disk, and in an elastic queue the last message may pass it. */
+    /**
+     * Whether no replica has a message on disk, and all transient messages were consumed. In an elastic queue, the last
+     * message may overtake those.
+     */
     private boolean isEmpty(QueueHistory queue) {
         return queue.owed.stream().noneMatch(queue::isTransient)
                 && nodes().stream().allMatch(node -> flushed(queue, node).isEmpty());

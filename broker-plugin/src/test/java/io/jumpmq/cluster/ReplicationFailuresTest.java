@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ReplicationFailuresTest extends ReplicationScenario {
     private static final int LARGE_BYTES = 50_000;
 
-    /** What may wait for one follower, and the publishers' window. */
+    /** The most unsent bytes: the window for one follower plus the publishers' window. */
     private static final long MAX_WAITING_BYTES = (16 + 4) << 20;
 
     @Test
@@ -53,7 +53,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aFollowerThatIsHardlySlowerThanTheOthersStaysInSync() throws IOException {
+    void aFollowerThatIsOnlySlightlySlowerThanTheOthersStaysInSync() throws IOException {
         start(3);
         long version = queue.version();
         cluster.nodes().forEach(faults::stallDisk);
@@ -67,7 +67,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void pausesOfTheLeaderDoNotProlongAProbation() throws IOException {
+    void pausesOfTheLeaderDoNotDelayASlowFollowersReturnToSync() throws IOException {
         start(3);
         dropBehind(follower);
         faults.healDisk(follower);
@@ -85,7 +85,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aPauseOfADrainedLeaderDoesNotCostItItsSuccessor() throws IOException {
+    void aPauseOfADrainedLeaderDoesNotAbortItsLeaderTransfer() throws IOException {
         start(3);
         faults.stallDisk(follower);
         leader.drain(true);
@@ -107,14 +107,14 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void memoryStaysBoundedWhileOneFollowerStandsStill() throws IOException {
+    void memoryStaysBoundedWhileOneFollowerIsPaused() throws IOException {
         start(3);
         faults.pause(otherFollower);
         assertThat(flood()).as("confirms").isGreaterThan(2 * MAX_WAITING_BYTES / LARGE_BYTES);
     }
 
     @Test
-    void memoryStaysBoundedWhileTheMinimumNeedsAFollowerThatDoesNotFlush() throws IOException {
+    void memoryStaysBoundedWhileARequiredFollowerDoesNotFlush() throws IOException {
         start(3, Map.of("x-quorum-initial-group-size", 2));
         faults.stallDisk(follower);
         assertThat(flood()).as("confirms").isLessThan(2 * MAX_WAITING_BYTES / LARGE_BYTES);
@@ -143,7 +143,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aFullFollowerIsRemovedAndASecondOneBlocksPublishers() throws IOException {
+    void aFollowerWithAFullDiskIsRemovedAndASecondOneBlocksPublishers() throws IOException {
         start(3);
         QueueClient publisher = cluster.connect(leader, queue);
         faults.fillDisk(follower);
@@ -168,7 +168,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aSlowLeaderHandsOver() throws IOException {
+    void aLeaderWithAStalledDiskTransfersLeadership() throws IOException {
         start(3);
         faults.stallDisk(leader);
         QueueClient publisher = send(follower);
@@ -178,7 +178,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void theFollowerThatLeadsFewestReplacesAKilledLeaderAtOnce() throws IOException {
+    void theFollowerThatLeadsTheFewestQueuesReplacesAKilledLeaderAtOnce() throws IOException {
         start(3);
         publish(follower, 1);
         faults.crash(leader);
@@ -206,7 +206,7 @@ class ReplicationFailuresTest extends ReplicationScenario {
     }
 
     @Test
-    void aQueueGoesOnWhileTheCatalogHasNoMajority() throws IOException {
+    void aQueueKeepsServingWhileTheCatalogHasNoMajority() throws IOException {
         start(5, Map.of("x-quorum-initial-group-size", 2));
         bystanders().forEach(faults::crash);
         cluster.run(10_000);

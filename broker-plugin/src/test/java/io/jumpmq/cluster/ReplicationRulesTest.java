@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules that keep confirmed messages safe. Each test fails if its rule is removed. */
 class ReplicationRulesTest extends ReplicationScenario {
-    /** Shorter than a slow follower stays in sync. */
+    /** A wait that is too short for a slow follower to be removed from the in-sync set. */
     private static final long MOMENT_MILLIS = 300;
 
     // A record is safe when every replica in sync has flushed it, and there are at least the minimum of them.
@@ -56,7 +56,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     }
 
     @Test
-    void nothingIsConfirmedBelowTheMinimum() throws IOException {
+    void nothingIsConfirmedWhileTooFewReplicasAreInSync() throws IOException {
         start(3);
         for (ClusteredNode node : cluster.followers(queue)) {
             faults.stallDisk(node);
@@ -152,7 +152,10 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(isInSync(otherFollower)).isTrue();
     }
 
-    /** Otherwise the follower would hold confirmed messages without a trace of the removal, which a restored leader has forgotten. */
+    /**
+     * Otherwise the follower would hold confirmed messages without knowing of the removal, which a leader restored from
+     * a backup has forgotten.
+     */
     @Test
     void aRemovalCountsOnlyOnceAMajorityOfReplicasHasFlushedIt() throws IOException {
         start(5);
@@ -169,7 +172,7 @@ class ReplicationRulesTest extends ReplicationScenario {
         awaitConfirms(publisher);
     }
 
-    /** In a move two nodes replicate while the other three, a majority of the catalog, stand still. */
+    /** During a move, two nodes replicate while the other three, a majority of the catalog's voters, are paused. */
     @Test
     void theLeaderWaitsForAFollowerOnceItHasProposedItsAddition() throws IOException {
         cluster.start(5, node -> {});
@@ -189,7 +192,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     }
 
     @Test
-    void aFollowerReturnsOnlyWhenItHasFlushedAllThatIsSafe() throws IOException {
+    void aFollowerRejoinsTheInSyncSetOnlyWhenItHasFlushedAllSafeRecords() throws IOException {
         start(3, Map.of(), node -> node.flushEvery(Duration.ofHours(1)));
         dropBehind(follower);
         faults.healDisk(follower);
@@ -206,7 +209,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     // Slowness never shrinks the in-sync set below the minimum.
 
     @Test
-    void slowFollowersStayInSyncIfTheMinimumNeedsThem() throws IOException {
+    void aSlowFollowerStaysInSyncIfTheMajorityNeedsIt() throws IOException {
         start(3);
         dropBehind(follower);
         faults.stallDisk(otherFollower);
@@ -214,7 +217,7 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(queue.set().inSync()).containsExactlyInAnyOrder(leader.id(), otherFollower.id());
     }
 
-    // A node acts on an epoch only after flushing it, and then takes nothing from older epochs.
+    // A node acts on an epoch only after flushing it, and then accepts no records from older epochs.
 
     @Test
     void aNewLeaderDeliversOnlyAfterItHasFlushedItsEpoch() throws IOException {
@@ -232,7 +235,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     }
 
     @Test
-    void followersTakeNothingFromADeposedLeader() throws IOException {
+    void followersAcceptNoRecordsFromADeposedLeader() throws IOException {
         start(3);
         cluster.followers(queue).forEach(node -> faults.cut(leader, node));
         cluster.followers(queue).forEach(node -> faults.cut(node, leader));
@@ -287,10 +290,10 @@ class ReplicationRulesTest extends ReplicationScenario {
         assertThat(queue.set().replicaOn(leader.id()).generation()).isGreaterThan(1);
     }
 
-    // A replica that has restarted leads only if it has got at least as far as the others that have.
+    // A replica that has restarted leads only if its log is at least as new as those of the other restarted replicas.
 
     @Test
-    void aLeaderThatIsRestoredFromAnImageOfItsLastMomentDoesNotDestroyLaterMessages() throws IOException {
+    void aLeaderRestoredFromARecentImageDoesNotDestroyLaterMessages() throws IOException {
         start(3);
         publish(leader, 1);
         cluster.run(1_200);
@@ -299,7 +302,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     }
 
     @Test
-    void noReplicaThatIsRestoredWithMessagesToSpareDestroysLaterOnes() throws IOException {
+    void aReplicaRestoredWithMoreMessagesThanTheOthersDoesNotDestroyLaterOnes() throws IOException {
         start(3);
         for (ClusteredNode node : cluster.nodes()) {
             publish(node, 3);
@@ -359,7 +362,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     }
 
     @Test
-    void aMajorityGoesOnAfterAPowerLossOfAllNodes() throws IOException {
+    void aRestartedMajorityServesAfterAPowerLossOfAllNodes() throws IOException {
         start(3);
         publish(leader, 3);
         cluster.nodes().forEach(faults::crash);
@@ -371,7 +374,7 @@ class ReplicationRulesTest extends ReplicationScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void oneIntactCandidateServesWithAReplicaThatWasOutOfSync(boolean wasLeader) throws IOException {
+    void aRestartedInSyncReplicaAndAStaleOneServeTheQueueAfterFiveSeconds(boolean wasLeader) throws IOException {
         start(3);
         faults.crash(otherFollower);
         List<String> names = publish(leader, 3);

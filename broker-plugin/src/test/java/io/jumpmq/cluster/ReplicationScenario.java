@@ -19,8 +19,8 @@ import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The base of directed tests on a {@link ReplicatedCluster} with one quorum queue. After each test the cluster heals, and all invariants
- * must hold. A failure carries the trace. All times are simulated.
+ * The base of scripted tests on a {@link ReplicatedCluster} with one quorum queue. After each test all faults end, and
+ * all invariants must hold. A failure report includes the trace of steps. All times are simulated.
  */
 abstract class ReplicationScenario {
     private final long seed = Long.getLong("seed", 1);
@@ -36,7 +36,7 @@ abstract class ReplicationScenario {
     /** The queue's first leader. It does not lead the catalog, so that its loss causes no election. */
     ClusteredNode leader;
 
-    /** Takes over when the first leader is lost. */
+    /** The follower that takes over when the first leader is lost. */
     ClusteredNode follower;
 
     ClusteredNode otherFollower;

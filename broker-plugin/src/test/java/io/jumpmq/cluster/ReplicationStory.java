@@ -19,13 +19,17 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One seed's story of replicated queues on three to five whole brokers. Clients of all nodes publish, consume and get, while the seed's
- * selection of faults and changes of members happens. {@link ReplicatedCluster} checks the invariants throughout and after healing.
+ * A seeded simulation of replicated queues on three to five whole brokers. Clients of all nodes publish, consume and
+ * get, during a random selection of faults and replica changes. {@link ReplicatedCluster} checks the invariants
+ * throughout and after the faults end.
  */
 final class ReplicationStory extends Story {
     private static final int STEPS = 36;
 
-    /** Above these, publishers slow down: more messages would cost time and prove no more. */
+    /**
+     * Publishers slow down above this backlog or this many unanswered publishes, because more messages would only cost
+     * time.
+     */
     private static final int BACKLOG = 25;
 
     private static final int UNANSWERED = 8;
@@ -33,7 +37,9 @@ final class ReplicationStory extends Story {
     /** The least time from a node's start to its restore. */
     private static final long RESTORE_MILLIS = 4_000;
 
-    /** Each story uses a few of these, so that some stay calm and each fault also occurs alone. */
+    /**
+     * The faults and operations. Each seed uses a few, so that some runs stay calm and each fault also occurs alone.
+     */
     private enum Event {
         CRASH,
         PAUSE,
@@ -59,7 +65,7 @@ final class ReplicationStory extends Story {
     private final Map<QueueHistory, CompletableFuture<?>> removals = new HashMap<>();
     private QueueHistory deadLetters;
 
-    /** Only one node loses data, which the other replicas must make up for. */
+    /** The only node that may lose data. The other replicas must make up for it. */
     private ClusteredNode victim;
 
     private SimulatedDisks image;
@@ -109,7 +115,7 @@ final class ReplicationStory extends Story {
         return random.nextInt(times) == 0;
     }
 
-    /** Mostly so small that a backlog takes several reads, windows and segments. */
+    /** Chooses a node's transfer limits, mostly so small that a backlog takes several reads, windows and segments. */
     private void chooseLimits(ClusteredNode node) {
         TransferLimits limits = oneIn(5)
                 ? TransferLimits.DEFAULT
@@ -178,7 +184,10 @@ final class ReplicationStory extends Story {
 
     // Time and clients.
 
-    /** Mostly a moment; sometimes until the catalog changes a replica set, where the next fault does most harm. */
+    /**
+     * Lets clients work, mostly for a moment. Sometimes it runs until a replica set changes, when the next fault does
+     * most harm.
+     */
     private void passTime() {
         boolean untilChange = oneIn(5);
         long versions = cluster.versions();
@@ -199,7 +208,7 @@ final class ReplicationStory extends Story {
         }
     }
 
-    /** Each client acts once in this many calls. Disks are briefly slow now and then. */
+    /** Lets each client act with a probability of one in {@code times}, and sometimes stalls a disk briefly. */
     private void work(int times) {
         publishers.removeIf(client -> !client.isOpen());
         consumers.removeIf(client -> !client.isOpen());
@@ -337,7 +346,10 @@ final class ReplicationStory extends Story {
         }
     }
 
-    /** A node that may have lost data belongs to the minority. A full queue is skipped, since it confirms nothing. */
+    /**
+     * Runs a {@link MajorityCheck}, with any node that may have lost data in the faulty minority. Queues with a length
+     * limit are skipped, since a full one confirms nothing.
+     */
     private void checkMajority() throws IOException {
         if (events.contains(Event.CRASH) && oneIn(2)) {
             cluster.nodes().stream().filter(ClusteredNode::isUp).forEach(cluster.faults::crash);
@@ -371,7 +383,10 @@ final class ReplicationStory extends Story {
         }
     }
 
-    /** Often all nodes stop first: the catalog then cannot tell which replica was the last to run. */
+    /**
+     * Restores the victim's disks from an earlier copy. Often all nodes stop first, so that the catalog cannot tell
+     * which replica ran last.
+     */
     private void restore() throws IOException {
         // A restored node takes its incarnation number from the clock, in seconds.
         if (image == null || hasWiped || cluster.nowMillis() - victimStartMillis < RESTORE_MILLIS) {
@@ -398,7 +413,9 @@ final class ReplicationStory extends Story {
         }
     }
 
-    /** Leaves each queue at least two replicas, also if a removal whose outcome is unknown still takes effect. */
+    /**
+     * Adds or removes a replica. At least two remain, even if a removal whose outcome is unknown still takes effect.
+     */
     private void changeMembers(QueueHistory queue, ClusteredNode asked, ClusteredNode member) {
         CompletableFuture<?> last = removals.getOrDefault(queue, CompletableFuture.completedFuture(null));
         boolean isDecided = last.handle((unused, failure) -> failure == null || isRefusal(failure))

@@ -19,14 +19,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A node is restored from a copy that lacks entries of the catalog's log. */
+/**
+ * Tests of a node that is restored from a backup that lacks entries of the catalog's log. A <i>marked</i> node has been
+ * told that it was restored.
+ */
 class RestoredNodeTest extends ReplicationScenario {
     private ClusteredNode restored;
     private ClusteredNode stale;
     private ClusteredNode complete;
     private List<String> later;
 
-    /** The copy is from before the stale node left the in-sync set. Only the complete node has the later messages; all nodes are down. */
+    /**
+     * Restores a node from a copy that was made before the stale node left the in-sync set. Afterwards all nodes are
+     * down, and only the complete node has the later messages.
+     */
     private void restoreBesideAStaleNode(boolean staleLedTheCatalog) throws IOException {
         start(3);
         restored = leader;
@@ -130,7 +136,7 @@ class RestoredNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void aMarkedNodeCatchesUpFromAMajorityAndThenCountsAgain() throws IOException {
+    void aMarkedNodeCatchesUpFromAMajorityAndThenVotesAgain() throws IOException {
         start(5);
         SimulatedDisks image = imageOf(leader);
         change(leader, "later");
@@ -171,7 +177,7 @@ class RestoredNodeTest extends ReplicationScenario {
     /** The complete node runs just long enough to report its log, so the catalog continues without it. */
     @ParameterizedTest
     @CsvSource({"false", "true"})
-    void aMajorityOfRestoredReplicasWaitsForTheCompleteOne(boolean restartsAgain) throws IOException {
+    void aMajorityOfRestoredReplicasWaitsForTheUpToDateOne(boolean restartsAgain) throws IOException {
         start(3);
         List<ClusteredNode> lost = List.of(leader, follower);
         List<SimulatedDisks> images = lost.stream().map(this::imageOf).toList();
@@ -213,7 +219,7 @@ class RestoredNodeTest extends ReplicationScenario {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    void forgettingALostNodeEndsTheWait(boolean asksTheRestoredNode) throws IOException {
+    void forgettingALostNodeEndsARestoredNodesWaitForIt(boolean asksTheRestoredNode) throws IOException {
         start(3);
         publish(leader, 3);
         cluster.nodes().forEach(faults::crash);
@@ -235,7 +241,7 @@ class RestoredNodeTest extends ReplicationScenario {
      */
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})
-    void withoutAMarkTheCompleteNodeKeepsItsMessagesForARepair(boolean staleLedTheCatalog, int changes, int elections)
+    void afterAnUnmarkedRestoreTheUpToDateNodeStopsAndKeepsItsMessages(boolean staleLedTheCatalog, int changes, int elections)
             throws IOException {
         restoreBesideAStaleNode(staleLedTheCatalog);
         long storeId = queue.set().replicaOn(complete.id()).storeId();

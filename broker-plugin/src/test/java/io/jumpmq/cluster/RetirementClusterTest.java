@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The classic queue a has all keys of an ordered ring, and retires. The classic queue b, on another node, gets them. */
+/**
+ * The classic queue a has all keys of an ordered ring, and is retired: it leaves the ring, and its messages and keys
+ * move to the classic queue b on another node.
+ */
 class RetirementClusterTest extends ReplicationScenario {
     private final List<RingClient> clients = new ArrayList<>();
     private ClusteredNode stable;
@@ -67,7 +70,7 @@ class RetirementClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void whileTheNewQueueIsDownTheOldOneKeepsTakingItsKeys() throws IOException {
+    void whileTheNewQueueIsDownTheRetiringOneKeepsAcceptingItsKeys() throws IOException {
         start();
         faults.crash(homeOfB);
         cluster.command(stable, RingCommands.retire("a"));
@@ -115,7 +118,8 @@ class RetirementClusterTest extends ReplicationScenario {
                 "the backlog has moved",
                 () -> homeOfB.broker().vhost().queue("b").port().figures().ready() == 20);
         faults.freezeDisk(homeOfB);
-        // Queue a learns of its new epoch late, so it takes these messages after it has decided to close.
+        // Queue a learns of its new epoch late, so it accepts these messages after it has decided to stop accepting
+        // publishes.
         run(500);
         faults.stall(leader, leader.broker().broker().commands().loop(), 1_500);
         run(1_000);

@@ -26,7 +26,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues retire from a ring on one node. Unless a test says otherwise, the ring is not ordered and has queues a and b. */
+/**
+ * Tests of retirement on one node: a queue leaves a ring, and its messages move to their keys' new queues. Unless a
+ * test says otherwise, the ring is not ordered and has queues a and b.
+ */
 class RetirementTest extends SimulatedRing {
     private static final int KEYS = 16;
 
@@ -54,7 +57,7 @@ class RetirementTest extends SimulatedRing {
         start(Map.of(), Map.of(), Map.of());
     }
 
-    /** A body is the key, a space and a rising number. */
+    /** Publishes messages whose bodies are the key, a space and a rising number. */
     private void publish(int count) {
         for (int i = 0; i < count; i++) {
             String key = "k" + published % KEYS;
@@ -118,7 +121,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void deliveriesAreAwaitedAndConsumersGetNoMore() throws IOException {
+    void aRetiringQueueWaitsForUnsettledDeliveriesAndDeliversNoMore() throws IOException {
         start();
         publish(100);
         RingClient consumer = consume("a");
@@ -155,7 +158,7 @@ class RetirementTest extends SimulatedRing {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void keysPassThroughQueuesThatRetireLater(boolean isOrdered) throws IOException {
+    void keysStayInOrderWhenTheirNewQueueRetiresToo(boolean isOrdered) throws IOException {
         start(Map.of("x-ordered", isOrdered), Map.of(), Map.of());
         bind("c");
         run(200);
@@ -197,7 +200,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void aDeduplicationWindowKeepsAMessageThatReturns() throws IOException {
+    void aMessageThatMovesBackToItsFirstQueueIsNotDroppedAsADuplicate() throws IOException {
         Map<String, Object> deduplicating = Map.of("x-deduplication-window", 3_600_000);
         start(Map.of(), deduplicating, deduplicating);
         for (int i = 0; i < KEYS; i++) {
@@ -212,7 +215,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void aPausedKeyIsAwaitedAndDoesNotHoldPublishersUp() throws IOException {
+    void aRetirementWaitsForAPausedKeyWithoutBlockingPublishers() throws IOException {
         start(Map.of(), Map.of("x-elastic", true), Map.of());
         for (int i = 0; i < KEYS; i++) {
             act("a", KeyOperations.Action.PAUSE, "k" + i);
@@ -232,7 +235,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void itEndsWhileClientsPublishStraightToTheQueue() throws IOException {
+    void aRetirementEndsWhileClientsPublishDirectlyToTheQueue() throws IOException {
         start();
         command(RingCommands.retire("a"));
         for (int turn = 0; turn < 300; turn++) {
@@ -264,7 +267,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void consumersFinishAnEarlierChangeOfAnOrderedRingFirst() throws IOException {
+    void aRetirementLetsConsumersFinishAnEarlierRingWaitFirst() throws IOException {
         start(Map.of("x-ordered", true), Map.of(), Map.of());
         publish(20);
         RingClient consumer = consume("a");
@@ -282,7 +285,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void withoutConsumersAnEarlierChangeIsGivenUp() throws IOException {
+    void withoutConsumersARetirementAbandonsAnEarlierRingWait() throws IOException {
         start(Map.of("x-ordered", true, "x-ordered-timeout", 0), Map.of(), Map.of());
         publish(20);
         bind("c");

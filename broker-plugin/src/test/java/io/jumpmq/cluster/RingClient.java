@@ -20,7 +20,7 @@ final class RingClient implements SimulatedClient.Listener {
 
     final SimulatedNode node;
 
-    /** Bodies, by their numbers on this channel. */
+    /** The bodies of confirmed messages, by publish sequence number. */
     final NavigableMap<Long, String> confirmed = new TreeMap<>();
 
     /** The bodies of the deliveries that were flagged as redelivered. */
@@ -100,7 +100,7 @@ final class RingClient implements SimulatedClient.Listener {
         return isOpen;
     }
 
-    /** Whether the broker has stopped reading from it. */
+    /** Whether a publish would be blocked now. */
     boolean mustWait() {
         return peer.mustWait();
     }

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The invariants after each entry on each node: every bucket belongs to a binding, and rings are equal at equal
- * indexes.
+ * Checks after each log entry on each node that every bucket belongs to a binding, and that all nodes have equal rings
+ * at equal indexes.
  */
 final class RingInvariants {
     private record Version(long epoch, long digest) {}
@@ -29,7 +29,7 @@ final class RingInvariants {
         this.violated = violated;
     }
 
-    /** A test damages this node's rings on purpose. */
+    /** Stops checking a node whose rings a test damages on purpose. */
     void exempt(String node) {
         exempt.add(node);
     }

@@ -29,8 +29,8 @@ import java.util.function.BooleanSupplier;
  * that source. Operators restart and redefine shovels, move leaders and drain nodes. In most stories, nodes also crash, stall and
  * are partitioned, and some end with a node dead for good.
  *
- * <p>In the end each shovel must run on exactly one node, and every confirmed message must have arrived. Without failures,
- * each must have arrived once and in order.
+ * <p>In the end each shovel must run on exactly one node, and every confirmed message must have arrived. Without
+ * failures, each must have arrived once and in order.
  */
 final class ShovelStory extends Story {
     private static final List<String> QUEUES = List.of("in", "between", "out");
@@ -191,7 +191,7 @@ final class ShovelStory extends Story {
         }
     }
 
-    /** Starts them if the node has just started. */
+    /** A node's shovels, which are started at the first call after the node has started. */
     private Shovels shovels(ClusteredNode node) {
         return workers.computeIfAbsent(node.broker().broker(), broker -> {
             Shovels started = Shovels.attach(
@@ -239,7 +239,7 @@ final class ShovelStory extends Story {
             if (publisher.unanswered() < 8 && oneIn(6)) {
                 Job job = jobs.create("k", Fate.HEALTHY);
                 if (hasFailures) {
-                    jobs.moved(job.name); // It may arrive twice.
+                    jobs.moved(job.name); // The message may arrive twice.
                 }
                 publisher.publish(job);
             }
@@ -252,7 +252,7 @@ final class ShovelStory extends Story {
         return client;
     }
 
-    /** Keeps one consumer at the last queue. */
+    /** Keeps one consumer on the last queue, and lets it acknowledge its deliveries. */
     private void work() {
         running().forEach(this::shovels);
         clients.forEach(WorkClient::listen);

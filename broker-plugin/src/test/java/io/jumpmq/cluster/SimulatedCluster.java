@@ -71,7 +71,7 @@ final class SimulatedCluster {
         return node;
     }
 
-    /** A running node, and most often one that believes that it leads. */
+    /** A random running node, usually one that believes that it leads; null if there is none to choose. */
     @Nullable SimulatedNode someNode(SplittableRandom choice) {
         List<SimulatedNode> candidates = nodes.stream()
                 .filter(choice.nextInt(4) > 0 ? SimulatedNode::isLeader : SimulatedNode::isUp)
@@ -94,7 +94,7 @@ final class SimulatedCluster {
         return await(SimulatedNode::isLeader);
     }
 
-    /** Lets time pass until there is such a node. */
+    /** Advances the time until a node matches, and returns that node. */
     SimulatedNode await(Predicate<SimulatedNode> wanted) {
         long until = time.nowMillis() + 60_000;
         while (time.nowMillis() < until) {
@@ -120,7 +120,7 @@ final class SimulatedCluster {
         }
     }
 
-    /** Lets time pass until all members have applied the same, and fails if they do not within that time. */
+    /** Advances the time until all members have applied the same entries, and fails if that takes longer than this. */
     void converge(long millis) {
         long until = time.nowMillis() + millis;
         while (!hasConverged()) {

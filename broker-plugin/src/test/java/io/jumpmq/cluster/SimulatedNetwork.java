@@ -19,7 +19,10 @@ final class SimulatedNetwork {
     /** One direction between two nodes. */
     private record Link(NodeName from, NodeName to) {}
 
-    /** Messages of an {@code ordered} network do not overtake each other; a {@code waiting} one keeps those of a cut link. */
+    /**
+     * The behaviour of a network. An {@code ordered} one never reorders messages; a {@code waiting} one holds the
+     * messages of a cut link until it is mended.
+     */
     record Kind(boolean ordered, boolean waiting) {}
 
     /**

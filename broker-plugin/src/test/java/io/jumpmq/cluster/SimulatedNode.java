@@ -32,16 +32,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that runs the engine. Its disk survives restarts, and its clock may jump. */
+/** A simulated machine that runs the Raft engine. Its disk survives restarts, and its clock may jump. */
 final class SimulatedNode {
     /**
-     * Less than the engine's limit, because its log also needs space for an entry of each new leader, and commits
-     * nothing once it is full.
+     * The most uncommitted entries. It is below the engine's limit, because the log also needs space for an entry of
+     * each new leader, and commits nothing once it is full.
      */
     private static final int MAX_PENDING = 40;
 
     static {
-        // MicroRaft has assertions that do not always hold, and a node on which one fails stops catching up.
+        // MicroRaft's assertions are off by default. Some do not always hold, and a node on which one fails stops
+        // catching up.
         SimulatedNode.class
                 .getClassLoader()
                 .setPackageAssertionStatus("io.microraft", Boolean.getBoolean("raft.assertions"));
@@ -52,7 +53,8 @@ final class SimulatedNode {
             .setLeaderHeartbeatPeriodSecs(1)
             .setLeaderHeartbeatTimeoutSecs(3)
             .setAppendEntriesRequestBatchSize(5)
-            // A chunk request that is lost in a change of terms would never be repeated.
+            // A request to a follower for a snapshot chunk would never be repeated if it were lost when the term
+            // changes.
             .setTransferSnapshotsFromFollowersEnabled(false)
             .setMaxPendingLogEntryCount(MAX_PENDING + 60)
             .setRaftNodeReportPublishPeriodSecs(600);
@@ -161,7 +163,7 @@ final class SimulatedNode {
         return running().node;
     }
 
-    /** The engine's own state, for what its interface does not show. */
+    /** The engine's internal state, which its public interface does not show. */
     RaftState state() {
         return running().node.state();
     }
@@ -190,7 +192,7 @@ final class SimulatedNode {
         running().read(answer);
     }
 
-    /** Asks this node, as the leader, to hand over, unless it is already doing so. */
+    /** Asks this node, as the leader, to transfer leadership, unless it is already doing so. */
     void transferLeadership(RaftEndpoint target) {
         if (running().transfer.isDone()) {
             running().transfer = running().node.transferLeadership(target);
@@ -198,7 +200,8 @@ final class SimulatedNode {
     }
 
     /**
-     * Asks this node, as the leader, for a membership change, unless the engine would accept it although it is unsafe.
+     * Asks this node, as the leader, for a membership change. Unsafe changes that the engine would accept are skipped:
+     * its own removal, and any change during a transfer.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The caller watches the members for the result.
     void change(RaftEndpoint member, MembershipChangeMode mode) {
@@ -283,7 +286,10 @@ final class SimulatedNode {
             }
         }
 
-        /** A read that only half of the voters have confirmed may be stale. */
+        /**
+         * Starts a read. With an even number of voters it goes through the log, because a query that only half of them
+         * have confirmed may be stale.
+         */
         void read(Answer<CommandLog.Content> answer) {
             int voters = node.getEffectiveMembers().getVotingMembers().size();
             if (flaws.contains(Flaw.STALE_READS)) {
@@ -343,7 +349,7 @@ final class SimulatedNode {
             }
         }
 
-        /** Some of the engine's tasks do not catch their exceptions. */
+        /** Runs a task of the engine and handles its exceptions, which some tasks do not catch themselves. */
         private void runEngine(Runnable task) {
             try {
                 task.run();

@@ -82,7 +82,7 @@ final class SimulatedRaftStore implements RaftStore {
         disk.crash(random);
     }
 
-    /** The process has ended, and all that it wrote survives. */
+    /** Simulates the end of the process: all that it wrote survives. */
     void close() {
         disk.kill();
         failOnceAfter(Integer.MAX_VALUE);
@@ -104,7 +104,7 @@ final class SimulatedRaftStore implements RaftStore {
                 && other.termOf(lastIndex()) == termOf(lastIndex());
     }
 
-    /** The disk was set back to an earlier copy, so the next start may lack what was flushed. */
+    /** Notes that the disk was restored from an earlier copy, so that the next start may lack what was flushed. */
     void setBack() {
         flushedIndex = 0;
         flushedTerm = 0;
@@ -149,7 +149,8 @@ final class SimulatedRaftStore implements RaftStore {
     }
 
     /**
-     * Reports to the invariants whenever a broker is elected or applies an entry. A leader's first act is to append.
+     * Reports to the invariants whenever a broker is elected or applies an entry. An election is detected by the new
+     * leader's first append.
      */
     void watch(ClusterCatalogLog log) {
         onAppend = () -> {

@@ -70,7 +70,7 @@ abstract class SimulatedRing {
         boot();
     }
 
-    /** What the queues have reported, also before a crash. */
+    /** The events of this type that the queues have reported, including those before a crash. */
     <E extends QueueEvent> List<E> events(Class<E> kind) {
         return events.stream().filter(kind::isInstance).map(kind::cast).toList();
     }

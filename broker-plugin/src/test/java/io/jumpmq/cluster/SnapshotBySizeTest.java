@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Whole brokers whose log entries are so large that each one causes a snapshot. */
 class SnapshotBySizeTest {
-    /** With this, the engine keeps 15 entries before a snapshot, and takes one by size after 900 kB. */
+    /** With this value, a snapshot keeps the last 15 entries, and a snapshot by size is taken after 900 kB. */
     private static final int COMMITS_PER_SNAPSHOT = 150;
 
     private static final int LARGE_BYTES = 950 << 10;

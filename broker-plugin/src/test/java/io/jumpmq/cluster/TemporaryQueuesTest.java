@@ -152,7 +152,7 @@ class TemporaryQueuesTest {
     }
 
     @Test
-    void aNodeThatReturnsTooLateCancelsItsConsumersAndSparesTheNewQueue() {
+    void aNodeThatReturnsAfterTheEvictionCancelsItsConsumersAndKeepsTheNewQueue() {
         atHome.send(new Method.BasicConsume("control", "c", false, true, false, false, FieldTable.EMPTY));
         atHome.answersWithin(500);
         home.pause(true);
@@ -164,7 +164,7 @@ class TemporaryQueuesTest {
     }
 
     @Test
-    void aLateEvictionSparesAnotherQueueAndAnotherHome() {
+    void anEvictionWithAnotherQueueIdOrNodeDeletesNothing() {
         long id = survivor.broker().vhost().queue("control").id();
         run(new Command.EvictQueue("/", "control", id - 1, home.id()));
         run(new Command.EvictQueue("/", "control", id, survivor.id()));
@@ -182,7 +182,7 @@ class TemporaryQueuesTest {
     }
 
     @Test
-    void aNodeWithoutAQuorumDoesNotWait() {
+    void withoutAQuorumADeclarationFailsWithoutWaitingForAnEviction() {
         home.crash();
         cluster.nodes().get(1).crash();
         elsewhere.send(DECLARE);

@@ -80,7 +80,7 @@ public final class ThreeBrokers {
         return node(STABLE).broker().commands().administer(List.of(command));
     }
 
-    /** Submits a command without waiting; a later step of time fails if it is refused. */
+    /** Submits a command without waiting. If it is refused, the test fails when time next advances. */
     public void begin(Command command) {
         CompletableFuture<?> answer = ask(command);
         listen(() -> answer.getNow(null));
@@ -117,7 +117,7 @@ public final class ThreeBrokers {
         at(node).pause(true);
     }
 
-    /** Publishes a message as a router does: the caller may stamp the publication again before a resend. */
+    /** Publishes a message as a router does: the caller may change the publication's route version before a resend. */
     public Publication publish(int node, String name, String body, Publication.Settlement answer) {
         Loop loop = at(node).broker().loops().get(0);
         QueuePort port = at(node).broker().vhost().requireQueue(name).port();
@@ -159,12 +159,12 @@ public final class ThreeBrokers {
 
     // Time.
 
-    /** Runs an action after each step of time, as a client reads its socket. */
+    /** Registers an action that runs after each time step, such as a client reading its socket. */
     public void listen(Runnable listener) {
         listeners.add(listener);
     }
 
-    /** Queue lanes that open from now on announce this protocol version. */
+    /** Makes the queue lanes that open from now on announce this protocol version. */
     public void speakQueueProtocol(int version) {
         int hello = 1;
         cluster.links().filterExtensions((extension, content) -> {

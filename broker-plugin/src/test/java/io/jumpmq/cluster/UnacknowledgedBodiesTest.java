@@ -91,7 +91,7 @@ class UnacknowledgedBodiesTest {
 
     @ParameterizedTest(name = "{0}, consumer on node {1}, persistent: {2}")
     @MethodSource("queues")
-    void theyRaiseNoAlarmAndComeBackWhole(Map<String, Object> arguments, int node, boolean isPersistent) {
+    void unacknowledgedBodiesRaiseNoAlarmAndAreRedeliveredIntact(Map<String, Object> arguments, int node, boolean isPersistent) {
         declare(arguments);
         AtomicInteger alarms = new AtomicInteger();
         memory().alarmChanges().await(alarms::incrementAndGet);
@@ -113,7 +113,7 @@ class UnacknowledgedBodiesTest {
     }
 
     @Test
-    void theNextLeaderTakesThemOverWithoutTheirBodies() {
+    void aNewLeaderTakesOverUnacknowledgedDeliveriesWithoutLoadingTheirBodies() {
         declare(QUORUM);
         publish(SimulatedClient.PERSISTENT);
         Client worker = new Client(STABLE).consume("q");
@@ -138,7 +138,7 @@ class UnacknowledgedBodiesTest {
     }
 
     @Test
-    void anAutoDeleteQueueFirstSendsTheDeadLettersThatItIsLoading() {
+    void anAutoDeleteQueueSendsItsPagedOutDeadLettersBeforeItIsDeleted() {
         cluster.declare(STABLE, "dead", false, Map.of());
         cluster.declare(LEADER, "q", true, Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
         Client worker = new Client(LEADER).consume("q");

@@ -15,7 +15,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node dies for good, and a key moves through all of its queues to a queue of another node. */
+/**
+ * A node is lost permanently, and a key of an ordered ring moves through all of its queues to a queue of another node.
+ */
 class UnreachableChainTest {
     private static final List<String> QUEUES = List.of("a", "b", "c", "d", "healthy");
     private static final long TIMEOUT_MILLIS = 3_000;
@@ -26,7 +28,7 @@ class UnreachableChainTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void oneTimeoutEndsTheChain(boolean isSecondDeleted) throws IOException {
+    void theRingWaitsForAllUnreachableQueuesEndAfterOneTimeout(boolean isSecondDeleted) throws IOException {
         cluster.start(3, node -> {});
         ClusteredNode alive = cluster.nodes().get(0);
         ClusteredNode dead = cluster.nodes().get(2);

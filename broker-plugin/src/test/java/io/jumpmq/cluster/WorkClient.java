@@ -97,7 +97,7 @@ final class WorkClient implements SimulatedClient.Listener {
         return isOpen;
     }
 
-    /** Ends the connection without a word, as a killed process does. */
+    /** Drops the connection without a close handshake, as a killed process does. */
     void hangUp() {
         isOpen = false;
         held.clear();

@@ -76,7 +76,7 @@ final class WorkLedger {
 
     private int processed;
 
-    /** A retirement may have moved the jobs below this number. Its messages pass deduplication windows. */
+    /** A retirement may have moved the jobs below this number. Moved messages bypass deduplication. */
     private int retiredBelow;
 
     WorkLedger(EventCounts counts, Consumer<String> trace) {
@@ -100,7 +100,7 @@ final class WorkLedger {
         return job;
     }
 
-    /** A queue was declared, and has none of the ids of an earlier queue with that name. */
+    /** Records a newly declared queue, which remembers none of the message ids of an earlier queue with that name. */
     void declared(String queue, boolean deduplicates) {
         jobs.values().forEach(job -> job.freshFrom.remove(queue));
         paused.keySet().removeIf(place -> place.get(0).equals(queue));
@@ -130,19 +130,19 @@ final class WorkLedger {
         job.isConfirmed = true;
     }
 
-    /** The broker has nacked it, or its connection has ended. Only publishers resend; a consumer gives up its copy. */
+    /** Schedules the resend of a job that was nacked or whose connection has ended. A consumer's copy is not resent. */
     void unanswered(Job job) {
         if (job.id.equals(job.name)) {
             toResend.add(job);
         }
     }
 
-    /** Null if no job waits to be sent again. */
+    /** Removes and returns the next job to resend; null if there is none. */
     Job nextResend() {
         return toResend.poll();
     }
 
-    /** An operator has fetched the message, so it may lose its place and be delivered again. */
+    /** Records that an operator has fetched a message, so that it may arrive out of order or twice. */
     void moved(String name) {
         counts.add("moved messages");
         jobs.get(name).isMoved = true;
@@ -207,7 +207,10 @@ final class WorkLedger {
         return job.processedAt >= 0;
     }
 
-    /** Jobs of one channel and key were processed in the order of publishing, unless they were resent or moved. */
+    /**
+     * Checks that the jobs of one channel and key were processed in the order of publishing, unless they were resent or
+     * moved.
+     */
     void checkOrder() {
         Map<List<Object>, List<Job>> sequences = new HashMap<>();
         jobs.values().stream()

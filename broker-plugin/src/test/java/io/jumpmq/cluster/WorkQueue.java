@@ -17,7 +17,7 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         if (random.nextInt(4) == 0) {
             arguments.put("x-single-active-consumer", true);
         } else if (isQuorum && random.nextInt(3) == 0) {
-            // Its default delays would outlast the story.
+            // The type's default retry delays would outlast the simulation.
             arguments.putAll(Map.of(
                     "x-queue-type", "elastic", "x-delivery-limit", DELIVERY_LIMIT, "x-delayed-retry-max", 1_000));
         } else {
@@ -69,7 +69,7 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         return arguments.containsKey("x-deduplication-window") || "elastic".equals(arguments.get("x-queue-type"));
     }
 
-    /** Whether it ends a ring's wait rather than drop a held message. */
+    /** Whether its overflow mode is drop-head. Such a queue ends a ring wait rather than drop a held message. */
     boolean dropsHead() {
         return "drop-head".equals(arguments.get("x-overflow"));
     }

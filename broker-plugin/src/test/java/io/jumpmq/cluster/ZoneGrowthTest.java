@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The nodes of a simulated cluster report their tags, and queues that grow follow them. */
+/** Tests that new replicas are placed by the zone tags that the nodes of a simulated cluster report. */
 class ZoneGrowthTest {
     private static final int QUEUES = 6;
 

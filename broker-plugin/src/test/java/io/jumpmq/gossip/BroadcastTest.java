@@ -144,7 +144,7 @@ class BroadcastTest {
     }
 
     @Test
-    void gossipSendsMemberStatesAndBroadcastDoesNot() {
+    void theGossipMethodSendsMemberStatesAndTheBroadcastMethodDoesNot() {
         form(4, member -> true);
         byte[] join = cluster.sentBy(
                         () -> cluster.start(5, 1, "odd").join(List.of(TestCluster.address(1)), cluster.now))

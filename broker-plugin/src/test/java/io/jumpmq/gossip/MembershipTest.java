@@ -109,7 +109,7 @@ class MembershipTest {
     }
 
     @Test
-    void aLearnedListIncludesTheMembersThatAreDown() {
+    void aMemberListFromAPeerIncludesTheMembersThatAreDown() {
         cluster.members.remove(3);
         cluster.run(8_000);
 

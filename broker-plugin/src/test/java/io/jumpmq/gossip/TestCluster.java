@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
-/** A few members with the real seal, on a network that delivers each datagram in the next step of 5 ms. */
+/** A few members with real encryption, on a network that delivers each datagram in the next step of 5 ms. */
 final class TestCluster {
     static final byte[] KEY = new byte[32];
     static final int CLUSTER = 7;
@@ -46,7 +46,10 @@ final class TestCluster {
         return gossip;
     }
 
-    /** Members 1 to {@code size}, the odd ones in one region and the even ones in another, joined through the first. */
+    /**
+     * Creates members 1 to {@code size}, the odd ones in one region and the even ones in another, and joins them
+     * through the first.
+     */
     TestCluster form(int size) {
         for (int id = 1; id <= size; id++) {
             start(id, 1, id % 2 == 0 ? "even" : "odd").join(List.of(address(1)), now);

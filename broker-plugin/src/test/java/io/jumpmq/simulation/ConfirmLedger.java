@@ -22,7 +22,7 @@ public final class ConfirmLedger {
     private final Set<String> acknowledged = new HashSet<>();
     private int clients;
 
-    /** Counts the events {@code confirms}, {@code nacks} and {@code acknowledgements}. */
+    /** Creates a ledger that counts the events {@code confirms}, {@code nacks} and {@code acknowledgements}. */
     public ConfirmLedger(EventCounts counts) {
         this.counts = counts;
     }
@@ -35,7 +35,7 @@ public final class ConfirmLedger {
 
         private Account() {}
 
-        /** Unique among the story's clients. */
+        /** The client's number, which is unique in the simulation. */
         public int number() {
             return number;
         }
@@ -61,12 +61,14 @@ public final class ConfirmLedger {
             return !unconfirmed.isEmpty();
         }
 
-        /** A delivery without the redelivered flag must be the message's first, and keep its publisher's order. */
+        /**
+         * Checks that a delivery without the redelivered flag is the message's first, and is in its publisher's order.
+         */
         public void delivered(String name, boolean redelivered) {
             delivered(name, "", redelivered);
         }
 
-        /** The same for a queue that keeps the order only within each key. */
+        /** Checks a delivery from a queue that keeps the order only within each key. */
         public void delivered(String name, String key, boolean redelivered) {
             assertThat(published.contains(name)).as("%s was published", name).isTrue();
             if (!redelivered) {
@@ -104,7 +106,10 @@ public final class ConfirmLedger {
         return nacked;
     }
 
-    /** A drained queue must have held all its confirmed messages that were not acknowledged: once, and in their publishers' order. */
+    /**
+     * Checks that a drained queue held all its confirmed, unacknowledged messages, once each and in their publishers'
+     * order.
+     */
     public void expectComplete(String queue, List<String> drained) {
         String prefix = queue + "-";
         assertThat(drained).doesNotHaveDuplicates().allMatch(name -> name.startsWith(prefix));

@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A queue whose port outlives hand-overs. It is the origin of one client, and hands over only while the node is at rest. */
+/**
+ * A queue whose port stays the same across leader transfers. It acts as the origin of one client, and changes its
+ * leader only while the node is idle.
+ */
 final class HandedOverQueue extends SuccessiveLeaders {
     /** A consumer, which passes on all that it receives except its cancellation by a leader that resigns. */
     private final class Attached {
@@ -46,7 +49,7 @@ final class HandedOverQueue extends SuccessiveLeaders {
 
     private record Outstanding(int attempt, Attached consumer) {}
 
-    /** By the numbers that the client knows. */
+    /** The consumers, by the numbers that the client knows. */
     private final Map<Long, Attached> consumers = new LinkedHashMap<>();
 
     private final Map<Long, Outstanding> outstanding = new TreeMap<>();
@@ -125,7 +128,10 @@ final class HandedOverQueue extends SuccessiveLeaders {
                 delivery.message(), delivery.position(), outstanding.remove(delivery.position()).attempt, 0, 0);
     }
 
-    /** Hands over to a new leader, and resumes with it. Returns the number of claims, all of which must be granted. */
+    /**
+     * Starts a new leader, and resumes with it. Returns the number of unsettled deliveries, all of which the leader
+     * must accept.
+     */
     int handOver(SimulatedNode node, Loop from, long epoch) {
         List<Attached> attached = List.copyOf(consumers.values());
         List<Resumption.Consumer> resumed = attached.stream()

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of docs/queues.md on plain lists. It knows no disk, no memory limit and no threads, because none of them may change what
- * clients see.
+ * A reference model of a queue: the rules of docs/queues.md on plain lists. It has no disk, no memory limit and no
+ * threads, because none of them may change what clients see.
  */
 final class NaiveQueue {
     private static final long SUCCESSOR_WAIT_MILLIS = 1_000;
@@ -19,7 +19,7 @@ final class NaiveQueue {
     private static final int URGENT_PRIORITY = 5;
     private static final Comparator<Message> OLDEST_FIRST = Comparator.comparingInt(message -> message.id);
 
-    /** Identifiers ascend in the order of publishing. */
+    /** A message. Ids ascend in the order of publishing. */
     static final class Message {
         final int id;
         final int bytes;
@@ -30,10 +30,10 @@ final class NaiveQueue {
         int failures;
         boolean delivered;
 
-        /** It survived a crash, so the broker cannot know whether it was delivered. */
+        /** Whether it survived a crash, so that the broker cannot know whether it was delivered. */
         boolean recovered;
 
-        /** It was with a worker that died, and no consumer has settled it since. */
+        /** Whether it is a <i>suspect</i>: a worker died while holding it, and no consumer has settled it since. */
         boolean isSuspect;
 
         private boolean requeued;
@@ -53,15 +53,15 @@ final class NaiveQueue {
         }
     }
 
-    /** A prefetch of 0 is unlimited. */
+    /** A consumer. A prefetch of 0 is unlimited. */
     record Consumer(String tag, int prefetch, boolean noAck, int priority) {}
 
     record DeadLetter(Message message, String reason) {}
 
     /**
-     * A quorum queue is over its length limit while one of its two heads has expired. The rules do not say which goes first, and the
-     * broker starts with the head that it has in memory. Or a worker dies in a way that the model
-     * {@linkplain #complicatesDeath cannot follow}; {@code ElasticStory} covers those.
+     * Thrown where the model cannot predict the broker. That is so when a quorum queue is over its length limit while
+     * the oldest message of one priority has expired: the rules do not say which is dropped first. It is also so for
+     * some {@linkplain #complicatesDeath deaths of a worker}, which {@code ElasticStory} covers.
      */
     static final class UnspecifiedException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -84,10 +84,10 @@ final class NaiveQueue {
     /** The content of the queue behind the dead-letter exchange. */
     private final List<DeadLetter> deadLetters = new ArrayList<>();
 
-    /** Cancelled single active consumers, whose successor waits. */
+    /** The cancelled single active consumers. Their successor waits briefly for their unsettled deliveries. */
     private final List<Cancelled> cancelled = new ArrayList<>();
 
-    /** The suspect that each consumer has got alone. */
+    /** The suspect that each consumer holds. It gets no other message until it settles that one or a timeout passes. */
     private final Map<Consumer, Trial> trials = new HashMap<>();
 
     private QueueRules rules;
@@ -95,7 +95,10 @@ final class NaiveQueue {
     private boolean hasDeadLetterRoute = true;
     private long nowMillis;
 
-    /** How many messages have left a quorum queue's backlog for the first time since the start. */
+    /**
+     * How many messages have left a quorum queue's backlog for the first time since the start. It decides which
+     * priority goes next.
+     */
     private int turns;
 
     private record Trial(Message suspect, long untilMillis) {}
@@ -107,7 +110,7 @@ final class NaiveQueue {
         this.deliveries = deliveries;
     }
 
-    /** Returns whether the message is confirmed. */
+    /** Publishes a message, and returns whether it is confirmed. */
     boolean publish(Message message) {
         message.expiresAtMillis = nowMillis + Math.min(message.ttlMillis, rules.ttlMillis());
         List<Message> all = new ArrayList<>(ready);
@@ -196,17 +199,18 @@ final class NaiveQueue {
     }
 
     /**
-     * Whether the model cannot follow a worker that dies with this and other deliveries. A suspect would go into a further
-     * round. A prime suspect, and the deliveries of a cancelled consumer, return in a step of their own.
+     * Whether the model cannot predict what happens if a worker dies with this and other deliveries. That is so for a
+     * message that is already a suspect or has failed before, and for a cancelled consumer's, because the broker
+     * requeues those separately.
      */
     boolean complicatesDeath(Message message) {
         return message.isSuspect || message.failures > 0 || isCancelled(message);
     }
 
     /**
-     * The consumer leaves and the messages return in one step.
+     * Removes a consumer and requeues its messages in one step.
      *
-     * @param accused those of them that count as the deliveries of a worker that has died
+     * @param accused those of the messages that count as the deliveries of a worker that has died
      */
     void closeChannel(@Nullable Consumer consumer, List<Message> held, List<Message> accused) {
         if (rules.hasRetry() && accused.size() > 1 && accused.stream().anyMatch(this::complicatesDeath)) {
@@ -249,8 +253,8 @@ final class NaiveQueue {
         unacknowledged.clear();
         ready.removeIf(message -> !message.persistent && !rules.quorum());
         deadLetters.removeIf(letter -> !letter.message.persistent);
-        // The log knows of an urgent message's return only by its failures. Without one, all older messages are marked
-        // too.
+        // The log shows that a high-priority message was delivered only by its failure count. Without one, all older
+        // messages are flagged as redelivered too.
         boolean marksTooMany = rules.quorum()
                 && ready.stream().anyMatch(message -> rank(message) == 1 && message.delivered && message.failures == 0);
         for (Message message : ready) {
@@ -266,7 +270,10 @@ final class NaiveQueue {
         advance(downtimeMillis);
     }
 
-    /** The new leader knows that a message was requeued only from a later one that is claimed. With priorities, marks may be too many. */
+    /**
+     * Models a leader transfer. The new leader infers that a message was requeued only from a later one that is
+     * unsettled. With priorities, it may flag too many messages as redelivered.
+     */
     void handOver() {
         for (Message message : ready) {
             message.requeued =
@@ -303,7 +310,7 @@ final class NaiveQueue {
                 consumers.size());
     }
 
-    /** Order holds among the messages of one rank. */
+    /** A message's effective priority. Messages of one rank stay in order. */
     int rank(Message message) {
         return rules.quorum()
                 ? (message.priority >= URGENT_PRIORITY ? 1 : 0)
@@ -335,7 +342,7 @@ final class NaiveQueue {
         return messages.stream().mapToLong(message -> message.bytes).sum();
     }
 
-    /** Messages expire at the head; a quorum queue has one for each rank. */
+    /** Expires messages at the head. A quorum queue has one head for each rank. */
     private void expire() {
         for (Optional<Message> due = expiredHead(); due.isPresent(); due = expiredHead()) {
             ready.remove(due.get());
@@ -368,7 +375,7 @@ final class NaiveQueue {
         return next;
     }
 
-    /** Two of three turns go to an urgent message, the third to the oldest. */
+    /** The next message of a quorum queue: two of three are high-priority ones, and the third is the oldest. */
     private Optional<Message> nextTurn() {
         return ++turns % 3 == 0 ? oldest(message -> true) : highest();
     }

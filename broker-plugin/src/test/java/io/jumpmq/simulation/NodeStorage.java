@@ -41,7 +41,7 @@ public interface NodeStorage {
     /** Begins to write. */
     void begin(List<Change> catalog) throws IOException;
 
-    /** The work of its threads. */
+    /** The background work of the storage's threads. */
     List<Simulation.Work> workers();
 
     /** Whether the storage has failed and stopped. */

@@ -20,9 +20,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes with their own disks that each lead one queue, and reach the other queues over links. Clients publish to any
- * queue through any node, and fetch messages. Links break, stall in one direction and recover, and nodes are killed at
- * any step and restart from their disks. Meanwhile:
+ * A seeded simulation of nodes with their own disks that each lead one queue, and reach the other queues over links.
+ * Clients publish to any queue through any node, and fetch messages. Links break, stall in one direction and recover,
+ * and nodes are killed at any step and restart from their disks. Meanwhile:
  *
  * <ul>
  * <li>each publish is answered once;
@@ -338,7 +338,7 @@ final class NodesStory extends Story {
         }
     }
 
-    // The end.
+    // The final checks.
 
     private void check() throws IOException {
         clients.forEach(client -> client.peer.hangUp());

@@ -28,7 +28,7 @@ record QueueRules(
     static final long UNLIMITED = Integer.MAX_VALUE;
     static final String DEAD_LETTER_EXCHANGE = "amq.fanout";
 
-    /** Any combination that a client can declare. */
+    /** Picks a random combination that a client can declare. */
     static QueueRules draw(SplittableRandom random, boolean hasRetry) {
         boolean quorum = random.nextBoolean();
         String deadLetters = oneOf(random, "none", "at-most-once", quorum ? "at-least-once" : "at-most-once");

@@ -35,9 +35,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue with random {@link QueueRules}, in a whole broker on simulated disks, under random AMQP operations, memory limits,
- * restarts and hand-overs. After each operation the broker comes to rest, and its deliveries, confirms, dead letters and statistics must equal those
- * of a {@link NaiveQueue}.
+ * A seeded simulation of one queue with random {@link QueueRules}, in a whole broker on simulated disks, under random
+ * AMQP operations, memory limits, restarts and leader transfers. After each operation the broker runs until it is idle,
+ * and its deliveries, confirms, dead letters and statistics must equal those of a {@link NaiveQueue}.
  */
 final class QueueStory extends Story {
     private static final String QUEUE = "work";
@@ -264,7 +264,7 @@ final class QueueStory extends Story {
         }
     }
 
-    /** With large messages, this uses up the credit for dead letters. */
+    /** Rejects many messages during a memory alarm. With large messages, this uses up the credit for dead letters. */
     private void rejectManyDuringAlarm(Worker worker) throws IOException {
         limitMemory(0);
         repeat(30, () -> get(worker, false));
@@ -322,14 +322,17 @@ final class QueueStory extends Story {
         closed(worker, accused);
     }
 
-    /** The deliveries that may have failed if the worker closes its channel now. */
+    /** The deliveries that count as possible failures if the worker closes its channel now. */
     private List<Message> accused(Worker worker) {
         return worker.held.values().stream()
                 .filter(message -> !rules.hasRetry() || !model.isCancelled(message))
                 .toList();
     }
 
-    /** Acknowledges a delivery that {@linkplain NaiveQueue#complicatesDeath complicates a death}, if there is one. */
+    /**
+     * Acknowledges one delivery for which the model {@linkplain NaiveQueue#complicatesDeath cannot predict a worker's
+     * death}. Returns whether there was one.
+     */
     private boolean simplifyDeath(Worker worker) {
         Optional<Long> tag = worker.held.keySet().stream()
                 .filter(held -> model.complicatesDeath(worker.held.get(held)))
@@ -368,7 +371,7 @@ final class QueueStory extends Story {
         return oneOf(random, 20_000L, 100_000L, 400_000L, AMPLE_MEMORY);
     }
 
-    /** A limit of 0 raises the alarm, as other queues would that fill the memory. */
+    /** Sets the memory limit. A limit of 0 raises the alarm, as if other queues had filled the memory. */
     private void limitMemory(long bytes) {
         trace("limit memory to " + bytes);
         memoryBytes = bytes;
@@ -413,15 +416,14 @@ final class QueueStory extends Story {
         call(CONTROL, new Method.QueueBind(DEAD_LETTERS, DEAD_LETTER_EXCHANGE, "", false, FieldTable.EMPTY));
     }
 
-    /** The crash is that of an idle process; {@code BrokerStory} covers power loss at any step. */
+    /** Stops or kills the idle broker, and starts it again. {@code BrokerStory} covers power loss at any step. */
     private void restart(boolean crash) throws IOException {
         awaitConfirms();
         if (!crash) {
             workers.forEach(this::reopen);
         }
         if (crash || rules.quorum()) {
-            releaseDeadLetters(); // A crash may undo a death, and a quorum queue keeps transient messages that its
-            // target would not.
+            releaseDeadLetters(); // A crash may undo a dead-lettering, and a quorum queue keeps transient messages that its target would not.
         }
         counts.add("dead letters that wait across a restart", waitingDeadLetters());
         if (crash) {
@@ -439,7 +441,9 @@ final class QueueStory extends Story {
         counts.add("recovered messages", model.ready());
     }
 
-    /** The leader resigns and another starts on its log. Consumers stay, and keep what they hold. */
+    /**
+     * Replaces the queue's leader with a new one on the same log. Consumers keep their subscriptions and deliveries.
+     */
     private void handOver() {
         awaitConfirms();
         trace("hand over");
@@ -472,7 +476,7 @@ final class QueueStory extends Story {
         }
     }
 
-    /** Takes out all messages; then the broker must hold no memory for them. */
+    /** Consumes all messages, and checks that the broker then holds no memory for them. */
     private void drain() {
         workers.forEach(this::reopen);
         if (!hasDeadLetterRoute) {
@@ -504,7 +508,7 @@ final class QueueStory extends Story {
         return replies.get(0);
     }
 
-    /** Lets the broker finish. Sometimes it has to page out in the middle of its work. */
+    /** Runs the broker until it is idle. Sometimes it is made to page out in the middle of its work. */
     private void rest() {
         if (memoryBytes != AMPLE_MEMORY && random.nextInt(8) == 0) {
             for (int steps = random.nextInt(12); steps > 0; steps--) {
@@ -591,7 +595,10 @@ final class QueueStory extends Story {
         return node.vhost().requireQueue(QUEUE).port().figures();
     }
 
-    /** Dead letters that have a route, but no credit during an alarm. The model has already delivered them. */
+    /**
+     * The number of dead letters that have a route, but no credit during an alarm. The model has already delivered
+     * them.
+     */
     private int waitingDeadLetters() {
         return figures().dead() - model.pendingDeadLetters();
     }
@@ -653,7 +660,7 @@ final class QueueStory extends Story {
         message.delivered = true;
     }
 
-    /** Consumes the dead-letter queue. */
+    /** Consumes the dead-letter queue, and compares its messages with the model's. */
     private void compareDeadLetters() {
         releaseDeadLetters();
         trace("consume the dead letters");

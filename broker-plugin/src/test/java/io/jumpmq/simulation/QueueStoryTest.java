@@ -30,7 +30,7 @@ class QueueStoryTest {
             "steps with paged messages",
             "steps with paged priorities");
 
-    /** Only a run of 100 seeds or more is sure to reach these. */
+    /** The events that only a run of 100 seeds or more is sure to reach. */
     private static final List<String> RARE_EVENTS = List.of(
             "steps with waiting dead letters",
             "dead letters that wait across a restart",
@@ -43,12 +43,12 @@ class QueueStoryTest {
     }
 
     /**
-     * In the first story, read-ahead competes with paging out, and an urgent message returns between a crash and a stop. In the second,
-     * only urgent messages are recovered.
+     * With the first seed, read-ahead competes with paging out, and a high-priority message is requeued between a crash
+     * and a stop. With the second, only high-priority messages are recovered.
      */
     @ParameterizedTest
     @ValueSource(longs = {206, 218})
-    void rareStoriesBehaveLikeTheModel(long seed) {
+    void seedsThatReachRareCasesBehaveLikeTheModel(long seed) {
         run(new Seeds(seed, 1));
     }
 

@@ -22,7 +22,8 @@ public record Seeds(long first, int count) {
     /**
      * Runs a story for each seed. Reports the first few failures, each with its seed and last steps.
      *
-     * @param coverage checks that the stories did enough to prove something; skipped for a replay, since one story may be a quiet one
+     * @param coverage checks that the expected events occurred; it is skipped for a replay, since a single seed may
+     *     reach few of them
      */
     public void run(LongFunction<Story> stories, Consumer<EventCounts> coverage) {
         EventCounts total = new EventCounts();

@@ -69,7 +69,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         this(node, id, loop, listener, FieldTable.EMPTY);
     }
 
-    /** The same, with these client properties. */
+    /** Begins to connect as guest, with these client properties. */
     public SimulatedClient(SimulatedNode node, long id, Loop loop, Listener listener, FieldTable clientProperties) {
         this.node = node;
         this.loop = loop;
@@ -180,7 +180,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         node.execute(loop, () -> loop.run(() -> machine.onTick(loop.nowMillis())));
     }
 
-    /** The broker closes the connection, as an operator can ask it to. */
+    /** Makes the broker close the connection, as an operator can. */
     public void shutDown() {
         node.execute(loop, () -> loop.run(() -> machine.shutDown("closed by the test")));
     }

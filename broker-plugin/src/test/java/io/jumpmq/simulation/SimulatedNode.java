@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A whole broker without sockets, with the virtual host "/" and the user guest. Its loops and its storage's threads are actors. */
+/**
+ * A whole broker without sockets, with the virtual host "/" and the user guest. Its loops and its storage's threads are
+ * {@linkplain Simulation.Actor simulated threads}.
+ */
 public final class SimulatedNode {
     /** The longest time that write-behind may hold a message back from the disk. */
     public static final long WRITE_BEHIND_MILLIS = 45;
@@ -182,12 +185,14 @@ public final class SimulatedNode {
         loopActors.forEach(actor -> actor.jumpClock(millis));
     }
 
-    /** The storage's threads do nothing for this long from now on; 0 ends a stall. */
+    /** Stalls the storage's threads for this long from now on; 0 ends a stall. */
     public void stallDisk(long millis) {
         diskStallsUntilMillis = nowMillis() + millis;
     }
 
-    /** While on, the storage's threads pause after a few steps, as they do between attempts to write to a full disk. */
+    /**
+     * Sets whether the storage's threads pause after a few steps, as they do between attempts to write to a full disk.
+     */
     public void paceDisk(boolean on) {
         isDiskPaced = on;
     }
@@ -256,7 +261,8 @@ public final class SimulatedNode {
     }
 
     /**
-     * Waits as a real node does, for a limited time, because the store may have failed or another node may not answer.
+     * Waits for deferred settlements as a stopping node does. The wait is limited, because the store may have failed or
+     * another node may not answer.
      */
     private void awaitDeferredSettlements() {
         for (int step = 0;
@@ -267,7 +273,7 @@ public final class SimulatedNode {
         }
     }
 
-    /** Ends between two steps, as a process that is killed. */
+    /** Stops the node between two steps, like a process that is killed. */
     public void kill() {
         loopActors.forEach(Simulation.Actor::leave);
         workers.forEach(Simulation.Actor::leave);

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 /** Runs {@link NodesStory} with many seeds. */
 class SimulatedNodesTest {
     @Test
-    void confirmedMessagesAreInTheirQueues() {
+    void confirmedMessagesSurviveCrashesAndBrokenLinks() {
         run(Seeds.from(1, 60));
     }
 
     @Test
     @Tag("long")
-    void confirmedMessagesAreInTheirQueuesInTheLongRun() {
+    void confirmedMessagesSurviveCrashesAndBrokenLinksInTheLongRun() {
         run(Seeds.from(100_000, 10_000));
     }
 

@@ -88,7 +88,7 @@ public final class Simulation {
             tasks.addFirst(new Task(asked++, task));
         }
 
-        /** Runs a task after a delay, or in its turn if the delay is 0. */
+        /** Runs a task after a delay, or behind the waiting tasks if the delay is 0. */
         public Timer schedule(Runnable task, long delayMillis) {
             if (delayMillis <= 0 || gone) {
                 execute(task);
@@ -116,7 +116,9 @@ public final class Simulation {
             return !paused && !tasks.isEmpty();
         }
 
-        /** While paused it takes no steps, like a stopped process. Its tasks and timers wait. */
+        /**
+         * Pauses or resumes the actor. While it is paused, its tasks and timers wait, like those of a stopped process.
+         */
         public void pause(boolean on) {
             paused = on;
         }
@@ -139,7 +141,7 @@ public final class Simulation {
             wallOffsetMillis += millis;
         }
 
-        /** The thread of a loop. */
+        /** Returns this actor as the thread of an event loop. */
         LoopThread asLoopThread(List<Throwable> failures) {
             return new LoopThread() {
                 @Override

@@ -29,12 +29,12 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     /** The other nodes that a new leader waits for. */
     public final Set<NodeId> connected = new HashSet<>();
 
-    /** Whether those nodes know the request for a resumption, and the nodes that have got one. */
+    /** Whether those nodes support the request for a resumption. The next field lists the nodes that were sent one. */
     public boolean takesRequests;
 
     public final List<NodeId> requested = new ArrayList<>();
 
-    /** The calls that have changed the log, by their names. */
+    /** The names of the methods that have changed the log, in call order. */
     public final List<String> writes = new ArrayList<>();
 
     /** The positions that a read reports as unreadable. */
@@ -117,7 +117,10 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
         node.broker().catalog().apply(new Change.ReplicasChanged(queue.vhost(), name, set));
     }
 
-    /** Replaces the leader as a hand-over does if that is planned, else as a failover. The successor waits for resumptions. */
+    /**
+     * Replaces the leader, by a transfer if it is planned and otherwise by a failover. The successor waits for
+     * resumptions.
+     */
     public void replace(SimulatedNode node, boolean isPlanned, long epoch, long restartEpoch) {
         long[] seen = {Long.MAX_VALUE};
         run(node, () -> {
@@ -170,7 +173,7 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
                         false));
     }
 
-    /** Sets whether nothing becomes safe, as while a follower stalls. On the queue's loop. */
+    /** Sets whether writes are kept from becoming safe, as while a follower stalls. Call it on the queue's loop. */
     public void withholdSafety(boolean on) {
         withholdsSafety = on;
         List<Runnable> withheld = List.copyOf(unsafe);

@@ -33,7 +33,10 @@ public final class UnconfirmedMessages {
         return settle(nack.deliveryTag(), nack.multiple());
     }
 
-    /** Answers may come in any order, since queues may be local or remote, but each message has exactly one. */
+    /**
+     * Removes and returns the messages that an ack or nack covers. Answers may come in any order, since queues may be
+     * local or remote, but each message has exactly one.
+     */
     private List<String> settle(long tag, boolean multiple) {
         Set<Long> settled = multiple ? Set.copyOf(names.headMap(tag, true).keySet()) : Set.of(tag);
         assertThat(names.keySet()).as("what is answered once").containsAll(settled);

@@ -72,7 +72,7 @@ final class FailoverConsumer {
         return isAccepted;
     }
 
-    /** Whether the leader still serves this consumer. Any thread may call it. */
+    /** Whether this consumer is active, and not waiting for another to leave. Any thread may call it. */
     boolean isServed() {
         Binding bound = binding;
         return bound != null && bound.leader.port.serves(bound.number);

@@ -370,8 +370,8 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /**
-     * Renews the queue's {@code x-expires} lease. It is not repeated after a failover, because a new leader starts a
-     * new lease.
+     * Restarts the queue's {@code x-expires} timer. It is not repeated after a failover, because a new leader starts a
+     * new timer.
      */
     @Override
     public void touch(Loop from) {

@@ -22,7 +22,9 @@ final class OriginConsumers {
         final List<FailoverConsumer> consumers;
         final List<Delivery> unsettled;
 
-        /** Why the channel closed; null for a cancel, after which deliveries in flight still reach the client. */
+        /**
+         * Why the consumers were closed; null for a cancel, after which deliveries in flight still reach the client.
+         */
         final @Nullable ConsumerExit exit;
 
         final Receiver<Integer> done;

@@ -10,9 +10,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records over a lane in batches, which are written when the event loop has handled all ready sockets and tasks
- * (a <i>round</i>). Each batch carries its sequence number and the receiver's incarnation. A large one is sent in
- * fragments.
+ * Sends records over a lane in batches, at the {@linkplain Loop#atRoundEnd end of a round} of the event loop. Each
+ * batch carries its sequence number and the receiver's incarnation. A large one is sent in fragments.
  */
 public class BatchWriter {
     /** A batch's header: its sequence number and the receiver's incarnation. */

@@ -52,7 +52,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aPeerThatLostThisNodeDuringItsStallIsDownOnlyIfThatLasts() {
+    void aPeerThatStoppedHearingThisNodeDuringAStallIsDownOnlyIfThatLasts() {
         nowMillis += 3_000;
         run(250, true);
         hear(B, SELF);
@@ -75,7 +75,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aPeerGetsTheExtensionThatItsLastHeartbeatAskedFor() {
+    void aPeerGetsTheTimeoutExtensionThatItsLastHeartbeatAskedFor() {
         detector.heard(B, new Heartbeat(List.of(), 0, true, null, 1_000));
         run(2_750, true);
         assertThat(detector.lost()).isEmpty();
@@ -93,7 +93,7 @@ class FailureDetectorTest {
     }
 
     @Test
-    void aLostConnectionNeedsNoTimeoutUnlessTheNodeIsNew() {
+    void aDisconnectedNodeIsLostAtOnceUnlessItWasNeverHeard() {
         detector.disconnected(B.node());
         assertThat(detector.lost()).containsExactly(B);
         detector.watch(List.of(B.next(0), C));

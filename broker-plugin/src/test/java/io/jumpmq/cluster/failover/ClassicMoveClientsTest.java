@@ -70,7 +70,7 @@ class ClassicMoveClientsTest extends FailoverScenario {
     }
 
     @Test
-    void aChannelsPrefetchLimitKeepsItsCredit() {
+    void aChannelPrefetchLimitIsPreservedAcrossMoves() {
         cluster.declare(LEADER, Q, false, Map.of());
         RecordingClient publisher = connect().confirming();
         RecordingClient consumer = connect();
@@ -131,7 +131,7 @@ class ClassicMoveClientsTest extends FailoverScenario {
     }
 
     @Test
-    void anAutoDeleteQueueSurvivesItsMoveAndGoesWithItsLastConsumer() {
+    void anAutoDeleteQueueSurvivesItsMoveAndIsDeletedWithItsLastConsumer() {
         cluster.declare(LEADER, Q, true, Map.of());
         RecordingClient consumer = connect().consume(Q, 1, false);
         move(THIRD);

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers of a quorum queue that loses its leader, or the lane to it. */
 class ConsumerFailoverTest extends FailoverScenario {
-    /** A broken lane to the catalog's leader causes a failover. Over any other, the origin resumes with the same leader. */
+    /**
+     * A broken lane to the catalog's leader causes a failover. If the lane leads to another node, that node resumes
+     * with the same leader.
+     */
     @ParameterizedTest
     @ValueSource(ints = {STABLE, THIRD})
     void aBrokenLaneKeepsTheActiveConsumerAndItsDeliveries(int node) {
@@ -56,7 +59,7 @@ class ConsumerFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void settlementsFromDuringThePauseTakeEffect() {
+    void settlementsMadeDuringAFailoverTakeEffect() {
         cluster.declare(STABLE, "dead", false, Map.of());
         cluster.declareQuorum(Q, Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
         fill(3);
@@ -119,7 +122,7 @@ class ConsumerFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void theOutputWindowStaysOpenAcrossLeaders() {
+    void largeDeliveriesKeepFlowingAfterALeaderTransfer() {
         cluster.declareQuorum(Q, Map.of());
         RecordingClient consumer = connect().consume(Q, 0, true);
         RecordingClient publisher = connect().confirming();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Message ids follow their queue through crashes, failovers, catch-up and moves. */
+/** Tests that a queue's deduplication ids survive crashes, failovers, catch-up and moves. */
 class DeduplicationFailoverTest extends FailoverScenario {
     private static final String WINDOW = "x-deduplication-window";
     private static final Map<String, Object> ARGUMENTS = Map.of(WINDOW, 3_600_000);
@@ -49,7 +49,7 @@ class DeduplicationFailoverTest extends FailoverScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aNewLeaderKnowsConsumedAndWaitingIds(boolean elastic) {
+    void aNewLeaderKnowsTheIdsOfConsumedAndReadyMessages(boolean elastic) {
         cluster.declareQuorum(Q, Map.of(WINDOW, "3600000", "x-elastic", elastic));
         send(0, 20);
         assertThat(take()).isEqualTo(numbers(0, 20));
@@ -165,7 +165,7 @@ class DeduplicationFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aCopyReturnsThroughARetryQueueThatAConsumerServes() {
+    void aMessageRepublishedThroughARetryQueueIsNotDroppedAsADuplicate() {
         cluster.declareQuorum(Q, ARGUMENTS);
         cluster.declare(THIRD, "retry", false, ARGUMENTS);
         RecordingClient worker = connect().consume(Q, 0, false);
@@ -185,7 +185,7 @@ class DeduplicationFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aClosedChannelHoldsNothing() {
+    void aMessageRepublishedAfterItsChannelClosedIsADuplicate() {
         cluster.declareQuorum(Q, ARGUMENTS);
         send(0, 1);
         RecordingClient client = connect();
@@ -198,7 +198,7 @@ class DeduplicationFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aMessageShortensTheWindowForItsOwnIdAlsoForTheNextLeader() {
+    void aPerMessageDeduplicationTtlAppliesAlsoAfterAFailover() {
         cluster.declareQuorum(Q, ARGUMENTS);
         MessageProperties brief = withId("brief", Map.of("x-cache-ttl", 2_000));
         send(0, 1);
@@ -215,7 +215,7 @@ class DeduplicationFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aDeadLetterReturnsThroughARetryQueue() {
+    void aDeadLetterThatReturnsThroughARetryQueueIsNotDroppedAsADuplicate() {
         String exchange = "x-dead-letter-exchange";
         String key = "x-dead-letter-routing-key";
         cluster.declare(THIRD, "retry", false, Map.of(WINDOW, 60_000, exchange, "", key, Q, "x-message-ttl", 50));

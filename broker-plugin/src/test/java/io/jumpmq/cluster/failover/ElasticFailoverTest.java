@@ -45,7 +45,7 @@ class ElasticFailoverTest extends FailoverScenario {
         leave("first");
     }
 
-    /** Publishes "KEY/ROUND" for each key. */
+    /** Publishes one <i>round</i>: a message "KEY/ROUND" for each key. */
     private RecordingClient publishRound(RecordingClient publisher) {
         round++;
         for (int key = 0; key < KEYS; key++) {
@@ -55,7 +55,7 @@ class ElasticFailoverTest extends FailoverScenario {
         return publisher;
     }
 
-    /** Sends and acknowledges a round, and returns which member received each key. */
+    /** Publishes and acknowledges a message for each key, and returns which member received each key. */
     private Map<String, String> owners() {
         publishRound(connect().confirming()).awaitConfirms();
         Map<String, String> owners = new HashMap<>();
@@ -120,7 +120,7 @@ class ElasticFailoverTest extends FailoverScenario {
         assertThat(assignments(member).getMin()).isGreaterThan(second.getMax());
     }
 
-    /** Sends a round to a single member, and returns the values of {@code x-assignment}. */
+    /** Publishes a message for each key to a single member, and returns the values of {@code x-assignment}. */
     private LongSummaryStatistics assignments(RecordingClient member) {
         publishRound(connect().confirming()).awaitConfirms();
         LongSummaryStatistics numbers = new LongSummaryStatistics();
@@ -178,7 +178,7 @@ class ElasticFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aClassicQueueTakesItsTableAndItsHoldersAlong() {
+    void aMovedClassicQueueKeepsItsBucketOwnersAndHolders() {
         cluster.declare(LEADER, Q, false, ELASTIC);
         joinWithAHistory();
         Map<String, String> before = owners();
@@ -249,7 +249,7 @@ class ElasticFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void theNodeOfAConsumerLearnsWhetherItStandsBy() {
+    void aConsumersNodeLearnsWhetherTheConsumerIsOnStandby() {
         cluster.declare(LEADER, Q, false, ELASTIC);
         join("active", THIRD, Map.of("x-member-id", "m"));
         join("standby", STABLE, Map.of("x-member-id", "m"));

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients see the same over each version of the queue protocol: 4 is that of release 0.2.0. */
+/**
+ * Tests that clients see the same behaviour with each version of the protocol between nodes. Version 4 is that of
+ * release 0.2.0.
+ */
 class LaneVersionsTest extends FailoverScenario {
     private static final Method GET = new Method.BasicGet(Q, false);
 
@@ -51,10 +54,10 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(drain(Q)).isEqualTo(numbers(0, 3));
     }
 
-    /** Version 4 lacks some of the reasons for a return. */
+    /** Version 4 lacks some of the kinds of requeue. */
     @ParameterizedTest
     @ValueSource(ints = {4, 5})
-    void everyKindOfReturnReachesAnOlderLeader(int version) {
+    void everyKindOfRequeueReachesAnOlderLeader(int version) {
         cluster.speakQueueProtocol(version);
         cluster.declare(LEADER, Q, false, Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 10));
         fill(3);
@@ -65,7 +68,7 @@ class LaneVersionsTest extends FailoverScenario {
         stopping.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
         stopping.send(new Method.BasicNack(6, true, true));
 
-        for (int prefetch : new int[] {0, 0, 1}) { // Suspects, a prime suspect, and a single delivery.
+        for (int prefetch : new int[] {0, 0, 1}) { // The worker dies twice with several deliveries, and then with a single one. Each causes another kind of requeue.
             RecordingClient dying = connect(THIRD).consume(Q, prefetch, false);
             dying.awaitDeliveries(1);
             cluster.run(200);
@@ -77,9 +80,9 @@ class LaneVersionsTest extends FailoverScenario {
         assertThat(stopping.failures()).isEmpty();
     }
 
-    /** An older leader knows no suspects, so it counts a failure for each. */
+    /** An older leader cannot tell which delivery killed a worker, so it counts a failure for each. */
     @Test
-    void anOlderLeaderCountsADeathButNotAnOrderlyStop() {
+    void anOlderLeaderCountsAWorkersDeathAsAFailureButNotItsOrderlyStop() {
         cluster.speakQueueProtocol(4);
         cluster.declare(LEADER, "dead", false, Map.of());
         cluster.declareQuorum(

@@ -21,7 +21,7 @@ class OrderlyStopTest extends FailoverScenario {
     private static final String PIKA = "Pika Python Client Library";
     private static final String JAVA = "RabbitMQ";
 
-    /** The first failure of a message sends it to the dead-letter queue. */
+    /** Declares a queue that dead-letters a message at its first failure. */
     private void declareStrict(String type) {
         cluster.declare(STABLE, DEAD, false, Map.of());
         declare(type, Map.of("x-delivery-limit", 0, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", DEAD));
@@ -36,7 +36,7 @@ class OrderlyStopTest extends FailoverScenario {
         cluster.declare(LEADER, Q, false, all);
     }
 
-    /** The first character of each body is its key. */
+    /** Publishes messages whose key is the first character of the body. */
     private void publish(RecordingClient publisher, String... bodies) {
         for (String body : bodies) {
             FieldTable key = FieldTable.of(Map.of("key", body.substring(0, 1)));
@@ -88,7 +88,7 @@ class OrderlyStopTest extends FailoverScenario {
         JAVA + ", select; cancel; nack 1; commit; recover; close, a b c d",
         "py-amqp, ack 1; cancel; reject 4; close, b c d"
     })
-    void anOrderlyStopStartsNoDelayAndCountsNothing(String product, String frames, String returned) {
+    void anOrderlyStopCausesNoRetryDelayAndCountsNoFailure(String product, String frames, String returned) {
         declareStrict("elastic");
         replay(worker(product, "a", "b", "c", "d"), frames);
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Celery changes the prefetch limit of a running consumer. */
+/** Tests of a change to the prefetch limit of a running consumer, which Celery relies on. */
 class PrefetchChangeTest extends FailoverScenario {
     private RecordingClient holdingTwo(String product, int node, Map<String, Object> arguments) {
         cluster.declareQuorum(Q, arguments);
@@ -33,7 +33,7 @@ class PrefetchChangeTest extends FailoverScenario {
 
     @ParameterizedTest
     @ValueSource(ints = {LEADER, STABLE})
-    void theLimitRisesFallsAndEnds(int node) {
+    void aRunningConsumersPrefetchCanBeRaisedLoweredAndRemoved(int node) {
         RecordingClient consumer = holdingTwo("py-amqp", node, Map.of());
         setPrefetch(consumer, 5);
         expectDeliveries(consumer, 5);

@@ -30,7 +30,7 @@ class PublishFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aClassicQueueTakesPublishesThroughOtherNodesOnceItsRestartedNodeIsReady() throws IOException {
+    void aClassicQueueAcceptsPublishesThroughOtherNodesOnceItsRestartedNodeIsReady() throws IOException {
         cluster.declare(LEADER, Q, false, Map.of());
         List<RecordingClient> publishers =
                 List.of(connect().confirming(), connect(THIRD).confirming());
@@ -97,7 +97,7 @@ class PublishFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aRefusalThatTheLaneLostIsRepeated() {
+    void nacksThatWereLostWithALaneAreSentAgain() {
         cluster.declareQuorum(Q, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
         fill(1);
         RecordingClient publisher = connect().confirming();
@@ -177,7 +177,7 @@ class PublishFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void deletingTheQueueEndsTheWait() {
+    void deletingTheQueueNacksThePublishesThatWaitForItsLeader() {
         cluster.declareQuorum(Q, Map.of());
         RecordingClient publisher = connect().confirming();
         RecordingClient consumer = connect().consume(Q, 1, false);

@@ -73,7 +73,7 @@ class RequestFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void anOperatorDoesNotWaitForALeader() {
+    void anOperatorsRequestDoesNotWaitForALeader() {
         cluster.crash(LEADER);
         cluster.crash(THIRD);
         cluster.run(100);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retries and pauses, for a consumer on another node than the queue's leader, and while that changes. */
+/** Delayed retries and paused keys across a change of leader. The consumer is on another node than the leader. */
 class RetryFailoverTest extends FailoverScenario {
     private static final Map<String, Object> RETRYING = Map.of(
             "x-elastic",
@@ -42,7 +42,7 @@ class RetryFailoverTest extends FailoverScenario {
 
     private RecordingClient consumer;
 
-    /** The first letter of a body is its key. */
+    /** Publishes messages whose key is the first letter of the body. */
     private void publish(String... bodies) {
         RecordingClient publisher = connect().confirming();
         for (String body : bodies) {
@@ -52,7 +52,7 @@ class RetryFailoverTest extends FailoverScenario {
         publisher.awaitConfirms();
     }
 
-    /** Returns the tag of the only delivery that arrives. */
+    /** Expects exactly one delivery, with this body, and returns its tag. */
     private long receive(String body) {
         consumer.awaitDeliveries(1);
         assertThat(consumer.bodies()).containsExactly(body);
@@ -80,7 +80,7 @@ class RetryFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aNackDelaysOnlyItsKeyAndNeverReachesTheLimit() {
+    void aNackDelaysOnlyItsKeyAndDoesNotCountTowardsTheDeliveryLimit() {
         cluster.declareQuorum(Q, RETRYING);
         consumer = connect().join(Q, Map.of());
         publish("a1", "a2");
@@ -97,7 +97,7 @@ class RetryFailoverTest extends FailoverScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"failover", "restart", "move"})
-    void pausesAndTheirEndsOutlastTheLeader(String change) throws IOException {
+    void pausedAndResumedKeysKeepTheirStateUnderTheNextLeader(String change) throws IOException {
         if (change.equals("failover")) {
             cluster.declareQuorum(Q, RETRYING);
         } else {

@@ -19,7 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Only a consumer's failure counts against a message. The consumers are on another node than the queue's leader. */
+/**
+ * Tests that only a consumer's failure raises a message's delivery count. The consumers are on another node than the
+ * queue's leader.
+ */
 class ReturnedDeliveriesTest extends FailoverScenario {
     private static final String DEAD = "dead";
     private static final Map<String, Object> PLAIN = Map.of();
@@ -27,7 +30,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
     private static final Map<String, Object> RETRY =
             Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 600_000);
 
-    /** The first failure of a message sends it to the dead-letter queue. */
+    /** Adds the arguments that dead-letter a message at its first failure. */
     private static Map<String, Object> strict(Map<String, Object> kind) {
         Map<String, Object> arguments = new HashMap<>(kind);
         arguments.putAll(
@@ -45,7 +48,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
         }
     }
 
-    /** Each body is its own key. */
+    /** Publishes messages whose key is their body. */
     private void publish(String queue, String... bodies) {
         RecordingClient publisher = connect().confirming();
         for (String body : bodies) {
@@ -78,7 +81,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"plain", "retry", "elastic", "classic"})
-    void aConnectionThatTheBrokerClosesCountsNothing(String kind) {
+    void aConnectionThatTheBrokerClosesRaisesNoDeliveryCount(String kind) {
         declare(kind);
         holdThree(THIRD, Map.of()).peer.shutDown();
         expectUntouched();
@@ -86,7 +89,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"plain", "classic"})
-    void theLossOfTheConsumersNodeCountsNothing(String kind) {
+    void theLossOfTheConsumersNodeRaisesNoDeliveryCount(String kind) {
         declare(kind);
         holdThree(THIRD, Map.of());
         cluster.crash(THIRD);
@@ -95,7 +98,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
 
     @ParameterizedTest
     @CsvSource({"retry, 1", "elastic, 1", "classic, 0"})
-    void anOrderlyCloseAfterACancelCountsNothing(String kind, int channel) {
+    void anOrderlyCloseAfterACancelRaisesNoDeliveryCount(String kind, int channel) {
         declare(kind);
         RecordingClient worker = holdThree(THIRD, Map.of());
         worker.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
@@ -153,7 +156,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
 
     @ParameterizedTest
     @CsvSource({"retry, 1", "elastic, 1", "classic, 1", "retry, 4", "elastic, 4"})
-    void onlyTheFatalMessageOfAConcurrentWorkerFails(String kind, int consumers) {
+    void onlyTheMessageThatKillsAConcurrentWorkerIsDeadLettered(String kind, int consumers) {
         declare(kind);
         publish(Q, "a", "b", "c", "fatal", "d", "e", "f");
         List<String> done =
@@ -163,7 +166,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
     }
 
     @Test
-    void aFatalMessageOfOneQueueFailsNoMessageOfAnother() {
+    void aMessageThatKillsItsWorkerFailsNoMessageOfAnotherQueue() {
         declare("elastic");
         cluster.declare(LEADER, "other", false, strict(ELASTIC));
         publish(Q, "fatal");
@@ -175,7 +178,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
     }
 
     @Test
-    void aConsumerThatAcknowledgesInBatchesGetsTheOtherSuspectsAfterFiveSeconds() {
+    void aDeadWorkersMessageIsRedeliveredAloneForAtMostFiveSeconds() {
         declare("elastic");
         holdThree(THIRD, Map.of()).peer.hangUp();
         cluster.run(200);

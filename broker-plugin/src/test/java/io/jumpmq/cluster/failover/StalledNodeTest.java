@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StalledNodeTest extends FailoverScenario {
     private static final long STALL_MILLIS = 6_000;
 
-    /** The node wakes, and hears nothing until {@link #heal}. */
+    /** Resumes a paused node, which receives nothing until {@link #heal}. */
     private void wakeInSilence(int node, int other) {
         cluster.cut(STABLE, node);
         cluster.cut(other, node);
@@ -89,7 +89,7 @@ class StalledNodeTest extends FailoverScenario {
 
     @ParameterizedTest(name = "quorum: {0}")
     @ValueSource(booleans = {false, true})
-    void deliveriesFollowInOrderAndBeforeACancelIfTheLeaderAnswers(boolean quorum) {
+    void heldDeliveriesArriveInOrderBeforeCancelOkOnceTheLeaderAnswers(boolean quorum) {
         if (quorum) {
             cluster.declareQuorum(Q, Map.of());
         } else {
@@ -106,7 +106,7 @@ class StalledNodeTest extends FailoverScenario {
     }
 
     @Test
-    void aMessageWithoutAcknowledgementWaitsButIsNotLost() {
+    void anAutoAckDeliveryIsHeldAfterAStallButNotLost() {
         cluster.declare(LEADER, Q, false, Map.of());
         RecordingClient stalled = connect(THIRD).consume(Q, 0, true);
         cluster.freeze(THIRD);

@@ -40,7 +40,7 @@ public final class FaultProxy implements AutoCloseable {
     /** The time until TCP retransmits a lost packet. */
     private static final int RESENT_MILLIS = 200;
 
-    /** A sender that exceeds this must wait. */
+    /** A sender must wait while the proxy holds more than this many of its bytes. */
     private static final int MAX_HELD_BYTES = 4 << 20;
 
     /** The direction of a cut. */
@@ -146,7 +146,7 @@ public final class FaultProxy implements AutoCloseable {
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 
-    /** A caller's connection, and ours to the node behind it. */
+    /** A caller's connection, and the proxy's own connection to the node. */
     private final class Connection {
         private final Channel caller;
         private final Channel called;
@@ -225,7 +225,7 @@ public final class FaultProxy implements AutoCloseable {
 
     /** One direction of a connection. */
     private final class Pump extends ChannelInboundHandlerAdapter {
-        /** Null content stands for the close of the connection. */
+        /** Data that waits to be forwarded. Null content stands for the close of the connection. */
         private record Held(@Nullable ByteBuf content, long dueNanos) {}
 
         private final Connection connection;
@@ -263,7 +263,7 @@ public final class FaultProxy implements AutoCloseable {
             context.close();
         }
 
-        /** Releases what it holds, and all that is still read. */
+        /** Discards the data that is held, and all that is read from now on. */
         void discard() {
             isDiscarding = true;
             held.forEach(one -> ReferenceCountUtil.release(one.content));

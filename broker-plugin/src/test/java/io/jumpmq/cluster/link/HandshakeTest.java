@@ -63,7 +63,7 @@ class HandshakeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aSnapshotIsRefusedWithTheWayToUpgrade(boolean snapshotCalls) {
+    void aNodeOfTheSnapshotReleaseIsRefusedWithUpgradeInstructions(boolean snapshotCalls) {
         NodeIdentity old = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", "0.1.0-SNAPSHOT");
         talk(with(snapshotCalls ? old : ONE), with(snapshotCalls ? ONE : old), Service.QUEUES, null);
         expectRefusal(Refusal.INCOMPATIBLE_VERSION, "'n2' runs JumpMQ 0.1.0-SNAPSHOT");
@@ -112,7 +112,7 @@ class HandshakeTest {
     }
 
     @Test
-    void aNodeThatAnswersForAnotherIsRefused() {
+    void anUnexpectedNodeAtTheCalledAddressIsRefused() {
         talk(with(ONE), with(TWO), Service.CONSENSUS, Conversation.node(3).node());
         expectRefusal(Refusal.OTHER_NODE, "at this address, but found");
     }
@@ -140,7 +140,7 @@ class HandshakeTest {
     }
 
     @Test
-    void nodesWithoutACommonVersionReportThat() {
+    void nodesWithoutACommonProtocolVersionAreRefusedWithTheReason() {
         talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
         Conversation later = new Conversation(2);
         later.begin(later.of(ONE, SECRET), later.of(TWO, SECRET), Service.CONSENSUS, TWO.node());

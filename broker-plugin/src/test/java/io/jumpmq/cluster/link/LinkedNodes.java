@@ -41,7 +41,7 @@ final class LinkedNodes implements AutoCloseable {
         return node;
     }
 
-    /** Stops all of them. */
+    /** Stops all nodes. */
     @Override
     public void close() {
         List.copyOf(nodes).forEach(Node::stop);

@@ -49,7 +49,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void keepAliveSendsBeforeTheTurnEnds() throws Exception {
+    void keepAliveFlushesMessagesBeforeTheTurnEnds() throws Exception {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         Listener far = new Listener();
@@ -119,7 +119,7 @@ class NettyLinksTest {
     }
 
     @Test
-    void aLaneToAnUnreachableNodeIsExpectedOnceThatNodeHasCalled() throws IOException {
+    void aWaitingLaneIsNotifiedAndOpensOnceTheUnreachableNodeConnectsBack() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         NodeId peer = other.self.node();

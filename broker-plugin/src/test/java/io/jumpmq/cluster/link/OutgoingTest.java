@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** When a loop dials a peer. */
+/** Tests of when a loop connects to a peer, and when it backs off. */
 class OutgoingTest {
     private final SimulatedNode node = new SimulatedNode(
             Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(1, 1 << 20, 1 << 20));
@@ -35,7 +35,7 @@ class OutgoingTest {
     }
 
     @Test
-    void aLinkToAnUnreachablePeerEndsThePause() {
+    void anotherLinkToAnUnreachablePeerEndsTheBackoff() {
         failAndOpenAgain();
         outgoing.peerLinked();
         assertThat(dials).isEqualTo(2);
@@ -54,7 +54,7 @@ class OutgoingTest {
     }
 
     @Test
-    void aRouteIsForgottenOnlyWhenItHasNoConnectionAndNoCaller() {
+    void aRouteIsDiscardedOnlyWithoutAConnectionAndAWaitingLane() {
         failAndOpenAgain();
         node.advance(Outgoing.UNUSED_MILLIS);
         assertThat(forgotten).isZero();
@@ -65,7 +65,7 @@ class OutgoingTest {
     }
 
     @Test
-    void aLinkDoesNotEndThePauseAfterAFailedLane() {
+    void anotherLinkDoesNotEndTheBackoffAfterAFailedLane() {
         outgoing.laneOver(false);
         outgoing.open(handler);
         outgoing.peerLinked();

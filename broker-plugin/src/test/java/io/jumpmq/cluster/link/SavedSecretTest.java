@@ -36,7 +36,7 @@ class SavedSecretTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "CR_LF", "UTF_8_MARKED", "UTF_16_UNMARKED"})
-    void proofsAreThoseOfEarlierReleasesWithTheSameFile(Saved saved) throws Exception {
+    void theSameFileGivesTheSameHmacAsInEarlierReleases(Saved saved) throws Exception {
         Path file = saved.write(folder.resolve("secret"), " " + SECRET + "\n");
         Mac earlier = Mac.getInstance("HmacSHA256");
         earlier.init(new SecretKeySpec(Files.readString(file).strip().getBytes(UTF_8), "HmacSHA256"));
@@ -46,7 +46,7 @@ class SavedSecretTest {
     }
 
     @Test
-    void aByteOrderMarkAloneIsNoSecret() throws IOException {
+    void aFileWithOnlyAByteOrderMarkIsRefusedAsEmpty() throws IOException {
         Path file = Saved.UTF_8_MARKED.write(folder.resolve("secret"), "\n");
         assertThatThrownBy(() -> ClusterSecret.read(file)).hasMessageContaining("is empty");
     }

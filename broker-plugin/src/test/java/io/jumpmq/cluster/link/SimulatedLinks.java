@@ -40,7 +40,7 @@ public final class SimulatedLinks {
     private final SimulatedNetwork network;
     private final SplittableRandom random;
 
-    /** The nodes by their places in the network. */
+    /** The nodes, by their numbers in the simulated network. */
     private final Map<Integer, Node> nodes = new TreeMap<>();
 
     private final List<Connection> connections = new ArrayList<>();
@@ -60,7 +60,7 @@ public final class SimulatedLinks {
     /**
      * Adds a node that starts.
      *
-     * @param place its place in the network; its address is {@code node-}place, with any port
+     * @param place its number in the simulated network; its host name is {@code node-} and that number, with any port
      */
     public Links join(int place, Incarnation self) {
         Node node = new Node(place, self);
@@ -70,9 +70,7 @@ public final class SimulatedLinks {
         return node;
     }
 
-    /**
-     * A node's process ends. It receives nothing more, and the other nodes learn of its end where they are reachable.
-     */
+    /** Ends a node's process. It receives nothing more, and the nodes that can reach it learn of its end. */
     public void leave(int place) {
         Node node = nodes.remove(place);
         if (node != null) {
@@ -85,7 +83,7 @@ public final class SimulatedLinks {
         }
     }
 
-    /** A node's process stops or continues. What arrives meanwhile waits, and it sends no heartbeats. */
+    /** Pauses or resumes a node's process. While it is paused, incoming data waits, and it sends no heartbeats. */
     public void pause(int place, boolean on) {
         nodes.get(place).pause(on);
     }
@@ -99,7 +97,7 @@ public final class SimulatedLinks {
                 .sum();
     }
 
-    /** Runs an arrival now, or after the arrivals that wait for a paused node. */
+    /** Delivers an event to a node now or, if the node is paused, after those that already wait. */
     private void arrive(int place, Runnable arrival) {
         Node node = nodes.get(place);
         if (node != null && (node.paused || !node.arrivals.isEmpty())) {
@@ -206,7 +204,7 @@ public final class SimulatedLinks {
             actor.schedule(dial, backoff.pause(simulation.nowMillis()));
         }
 
-        /** Ends the pauses of attempts to a peer that was unreachable. */
+        /** Ends the backoff of attempts to a peer that was unreachable. */
         void linked(NodeId peer) {
             List<Route> returned = backoffs.keySet().stream()
                     .filter(route -> route.peer.equals(peer))

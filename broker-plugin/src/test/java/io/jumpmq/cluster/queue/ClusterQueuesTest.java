@@ -80,7 +80,7 @@ class ClusterQueuesTest {
     }
 
     @Test
-    void aNodeThatIsNoMemberIsForgottenAfterItsLastQueue() {
+    void theLinksToANonMemberAreDroppedWhenItsLastQueueIsDeleted() {
         ClusterQueues placement = (ClusterQueues) node.broker().queues().placement();
         port("far", true, ELSEWHERE);
         node.advance(Links.MAX_PAUSE_MILLIS);
@@ -96,7 +96,7 @@ class ClusterQueuesTest {
     }
 
     @Test
-    void aRequestToAnUnreachableQueueIsAnswered() {
+    void aRequestToAnUnreachableQueueIsAnsweredAsUnreachable() {
         QueuePort far = port("far", true, ELSEWHERE);
         Loop loop = node.loops().get(0);
         List<Object> answers = new ArrayList<>();

@@ -43,7 +43,7 @@ class ElasticCodecsTest {
     }
 
     @Test
-    void memberOptionsArrive() {
+    void memberOptionsSurviveARoundTrip() {
         for (MemberOptions member : List.of(new MemberOptions("pöd-0", 10_000, 0), new MemberOptions(null, 1, -5))) {
             Subscription terms = new Subscription("t", member.id() == null, false, 7, true, 3, member);
             ResumptionCodec.write(wire, terms);
@@ -64,7 +64,7 @@ class ElasticCodecsTest {
     }
 
     @Test
-    void aClaimThatOnlyHoldsItsBucketIsKnownWhateverNumbersTheLaneGives() {
+    void aResumedDeliveryKeepsItsBucketOnlyFlagWhateverItsAttemptNumber() {
         ResumptionCodec.write(wire, new Resumed(1, 2, List.of(), List.of(7, Resumed.GONE, -2, Resumed.REFUSED)));
 
         Resumed read = ResumptionCodec.readResumed(wire, List.of(), 4, new AtomicInteger(-100)::incrementAndGet);

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Another node, as two loops see it by their own lanes. */
+/** Tests of the lanes from two local loops to another node. */
 class LeaderNodeTest {
     private final SimulatedNode node = new SimulatedNode(
             Simulation.inOrder(0), new NodeStorage.Volatile(), new SimulatedNode.Shape(2, 1 << 20, 1 << 20));
@@ -82,7 +82,7 @@ class LeaderNodeTest {
     }
 
     @Test
-    void workWaitsForAnExpectedLaneUntilItsTimeout() {
+    void operationsWaitForALaneToAReturningNodeUntilTheTimeout() {
         node.settle();
         Loop loop = node.loops().get(0);
         List.copyOf(lanes).forEach(lane -> lane.closed("connection refused"));

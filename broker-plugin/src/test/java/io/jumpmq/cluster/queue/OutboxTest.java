@@ -97,7 +97,7 @@ class OutboxTest {
     }
 
     @Test
-    void whateverTheirSizesRecordsArriveInOrder() {
+    void recordsOfAnySizeArriveInOrder() {
         SplittableRandom random = new SplittableRandom(7);
         TestLane lane = new TestLane(RECEIVER, 2);
         inRound(() -> outbox.open(lane));
@@ -245,9 +245,9 @@ class OutboxTest {
         assertThat(sent).hasSize(1);
     }
 
-    /** The origin has reported the order as failed, so the node must not apply it after a restart. */
+    /** The origin has reported the request as failed, so the node must not apply it after a restart. */
     @Test
-    void anOrderForAnEarlierIncarnationIsNotApplied() {
+    void aRequestForAnEarlierIncarnationIsNotApplied() {
         long id = declare();
         QueuePort queue = node.vhost().requireQueue("q").port();
         Message message =

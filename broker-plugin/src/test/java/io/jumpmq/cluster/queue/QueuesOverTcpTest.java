@@ -207,7 +207,7 @@ class QueuesOverTcpTest {
     }
 
     @Test
-    void allMessagesComeOnceAndInOrderFromAllLoopsToOne() {
+    void messagesFromAllLoopsReachOneConsumerOnceAndInOrder() {
         QueuePort home = far.queue(far.self);
         QueuePort queue = near.queue(far.self);
         Consumer consumer = new Consumer(near.loops.loops().get(1), queue);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class ResumptionCodecTest {
     @Test
-    void aResumptionAndItsAnswerKeepTheirBytesAndDecodingErrors() throws IOException {
+    void aResumptionAndItsAnswerHaveTheReleasedEncodingAndDecodingErrors() throws IOException {
         NodeId peer = NodeId.of(1, 2);
         Subscription terms = new Subscription("t", true, false, 7, true, 3, new MemberOptions("m", 4, 5));
         Received resumption = new Received(

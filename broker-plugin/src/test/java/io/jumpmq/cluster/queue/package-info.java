@@ -1,4 +1,4 @@
-/** Queues of other nodes. */
+/** Tests of access to queues on other nodes. */
 @NullMarked
 package io.jumpmq.cluster.queue;
 

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A follower becomes equal to its leader. Each read takes two messages, and waits for the flush of the one before. */
+/**
+ * Tests of how a follower catches up with its leader. Each read returns two messages, and waits until the follower has
+ * flushed the previous read.
+ */
 class CatchUpTest extends ThreeReplicas {
     private void expectInSyncWith(String... bodies) {
         pass(500);
@@ -46,7 +49,7 @@ class CatchUpTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void changesArriveThatHappenBetweenReadsOrDuringOne(boolean isDuringARead) {
+    void changesMadeDuringACatchUpReachTheFollower(boolean isDuringARead) {
         ReplicaSet set = leaveBehindC();
         a.publish("1", "2", "3", "4", "5");
         c.store.holdFlushes(true);
@@ -89,7 +92,7 @@ class CatchUpTest extends ThreeReplicas {
     }
 
     @Test
-    void aFormerLeaderDeletesWhatOnlyItHas() {
+    void aFormerLeaderDeletesTheMessagesThatTheNewLeaderLacks() {
         a.publish("shared");
         pass(100);
         ReplicaSet set = ledByB().withInSync(b, c);
@@ -103,9 +106,9 @@ class CatchUpTest extends ThreeReplicas {
         assertThat(a.confirmed).containsExactly("shared");
     }
 
-    /** A candidate with the leader's progress could win an election without the messages. */
+    /** Otherwise a restarted follower with the leader's progress counter could win an election without the messages. */
     @Test
-    void aFollowerSharesTheLeadersProgressOnlyWhenItLacksNothing() throws IOException {
+    void aFollowerStoresTheLeadersProgressCounterOnlyOnceItHasCaughtUp() throws IOException {
         Progress before = c.progress();
         ReplicaSet set = leaveBehindC();
         a.publish("1", "2", "3");

@@ -38,14 +38,15 @@ class DifferenceTest {
             });
 
             NavigableMap<Long, String> before = contents(follower, "follower");
-            // Where the leader is damaged, the follower keeps its own copy; without one, it waits for the leader's.
+            // Where the leader's message is damaged, the follower keeps its own copy; without one, it waits for the
+            // leader's.
             leader.damaged().forEach(position -> wanted.compute(position, before::getOrDefault));
             assertThat(replica).as("seed %d", seed).isEqualTo(wanted);
         }
     }
 
     @Test
-    void scatteredSurplusBelowTheLeadersFirstMessageIsOneRange() {
+    void extraMessagesBelowTheLeadersFirstAreDeletedAsOneRange() {
         Inventory leader = Inventory.empty();
         leader.live().add(BASE + EPOCH);
         Inventory follower = Inventory.empty();
@@ -55,7 +56,7 @@ class DifferenceTest {
     }
 
     @Test
-    void theLastMissingPositionIsKnownWhenALaterEpochLacksNothing() {
+    void theLastMissingPositionIsCorrectWhenItIsInAnEarlierEpoch() {
         Inventory leader = Inventory.empty();
         leader.live().addLong(BASE + 1);
         leader.live().addLong(BASE + EPOCH);

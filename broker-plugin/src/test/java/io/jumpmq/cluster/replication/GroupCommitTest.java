@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which records share a commit. No time passes unless a test says so. */
+/** Tests of which records share a commit. No time passes unless a test advances it. */
 class GroupCommitTest extends ThreeReplicas {
     private long commits() {
         return a.shared.counters.commits.sum();
@@ -62,7 +62,7 @@ class GroupCommitTest extends ThreeReplicas {
     }
 
     @Test
-    void theTimerOfAnEarlierCommitDoesNotHurryTheNext() {
+    void theTimerOfAnEarlierCommitDoesNotStartTheNextOneEarly() {
         a.publish("1");
         a.node.advance(GroupCommit.MAX_DELAY_MILLIS - 1);
         a.take(Settlement.ACK);

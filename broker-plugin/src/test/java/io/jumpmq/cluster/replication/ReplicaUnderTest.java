@@ -47,7 +47,8 @@ import java.util.function.Consumer;
 
 /**
  * One real replica on a simulated node without Raft. Its requests go to the node's own catalog, and it acts on a
- * replica set only when the test passes one. So a test can stop between a decision and any replica's learning of it.
+ * replica set only when the test passes one. So a test can pause after the catalog has changed the set and before any
+ * replica knows it.
  */
 final class ReplicaUnderTest {
 
@@ -142,7 +143,7 @@ final class ReplicaUnderTest {
                         method.getName().equals("catalogLog") ? log : method.invoke(store, arguments));
     }
 
-    /** Its catalog has exactly these nodes as down from now on. */
+    /** Makes this node's catalog list exactly these nodes as down. */
     void declareDown(NodeId... nodes) {
         apply(new Change.AvailabilityChanged(new NodeAvailability(1, List.of(nodes), List.of(), List.of())));
     }
@@ -173,12 +174,12 @@ final class ReplicaUnderTest {
         run(() -> replica.adopt(set, hasStarted));
     }
 
-    /** The set after this replica's requests. */
+    /** The replica set in this node's own catalog, which includes this replica's requests. */
     ReplicaSet decided() {
         return queue.replicas();
     }
 
-    /** Null unless the queue runs here. */
+    /** The queue's leader if it runs here; otherwise null. */
     QueueLeader running() {
         return context.queues().localQueue(queue.id());
     }
@@ -217,7 +218,7 @@ final class ReplicaUnderTest {
                 .toList();
     }
 
-    /** What the node would report after a crash now. */
+    /** The progress counter that the node would report if it crashed now. */
     Progress progress() throws IOException {
         return disks.crash(new SplittableRandom(1))
                 .open(Simulation.inOrder(0))

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When a replica leads, follows, hands over and asks for an election. */
+/** Tests of when a replica leads, follows, transfers leadership and asks for an election. */
 class RolesTest extends ThreeReplicas {
     @Test
     void aLeaderStopsAsSoonAsItLearnsOfANewEpoch() {
@@ -27,7 +27,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aFollowerTakesNothingFromAnEarlierEpochOfTheSameLeader() {
+    void aFollowerAcceptsNoRecordsFromAnEarlierEpochOfTheSameLeader() {
         Next next = next();
         next.epoch = 2;
         ReplicaSet newer = next.withInSync(a, b, c);
@@ -66,7 +66,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aLeaderServesOnlyWhileTheMinimumResponds() {
+    void aLeaderServesOnlyWhileAMajorityOfReplicasResponds() {
         a.run(() -> a.shared.setUnresponsive(Set.of(b.id, c.id)));
         assertThat(a.running()).isNull();
 
@@ -94,7 +94,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aHandOverWaitsUntilAllIsSafe() {
+    void aLeaderTransferWaitsUntilAllRecordsAreSafe() {
         beginHandOverThatCannotBecomeSafe();
         a.publish("too late");
         assertThat(a.decided().leader()).isEqualTo(a.incarnation());
@@ -151,7 +151,7 @@ class RolesTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(ints = {4, 5})
-    void aCandidateAsksForAnElectionAfterFiveSecondsIfAllNodesKnowThatRequest(int catalogVersion) {
+    void aRestartedReplicaAsksForAnElectionAfterFiveSecondsIfAllNodesSupportIt(int catalogVersion) {
         c.apply(new Change.CatalogVersionRaised(catalogVersion));
         Next next = next();
         next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
@@ -166,7 +166,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aNewCandidateWaitsBeforeItsRequestAndBeforeARepeat() {
+    void aRestartedReplicaWaitsFiveSecondsBeforeEachElectionRequest() {
         c.declareDown(a.id);
         c.timeouts = 1;
         Next next = next();

@@ -25,7 +25,7 @@ class SafetyTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void aConfirmWaitsForEachFlush(int replica) {
+    void aConfirmWaitsForTheFlushOfEachReplica(int replica) {
         a.publish("earlier");
         pass(100);
         all.get(replica).store.holdFlushes(true);
@@ -51,7 +51,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
-    void aConfirmWaitsForTheMinimumToBeInSync() {
+    void aConfirmWaitsUntilAMajorityOfReplicasIsInSync() {
         adopt(next().withInSync(a), a, b, c);
 
         expectConfirmOnlyAfter(200, () -> adopt(a.decided(), a, b, c));
@@ -59,7 +59,7 @@ class SafetyTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aConfirmWaitsUntilAMajorityKnowsThatNoCandidateIsLeft(boolean leaderKnows) {
+    void aConfirmWaitsUntilAMajorityKnowsThatNoElectionCandidateIsLeft(boolean leaderKnows) {
         Next next = next();
         next.generationOfC = 2;
         next.candidates = List.of(new ReplicaSet.Candidate(c.id, Progress.NONE, false));
@@ -70,7 +70,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
-    void aRemovalCountsWhenAMajorityOfThoseThatStayKnowsIt() {
+    void confirmsResumeAfterARemovalOnceAMajorityInSyncKnowsOfIt() {
         ReplicaSet without = next().withInSync(a, b);
         adopt(without, a, c);
 
@@ -106,7 +106,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
-    void aSlowFollowerReturnsAfterItsProbation() {
+    void aSlowFollowerIsInSyncAgainAfterKeepingUpForFiveSeconds() {
         c.store.holdFlushes(true);
         expectConfirmOnlyAfter(800, () -> adopt(a.decided(), a, b));
         c.store.holdFlushes(false);
@@ -152,10 +152,10 @@ class SafetyTest extends ThreeReplicas {
         assertThat(grant).isNotDone();
     }
 
-    /** The catalog refuses an addition by a leader that it has as down. */
+    /** The catalog refuses to add a follower if it lists the proposing leader as down. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aRefusedFollowerIsAwaitedOnlyIfAnEarlierRequestMayStillSucceed(int timeouts) {
+    void afterARefusedAdditionAFollowerIsAwaitedOnlyIfAnEarlierRequestMayStillSucceed(int timeouts) {
         ReplicaSet set = leaveBehindC();
         a.declareDown(a.id, b.id);
         a.timeouts = timeouts;

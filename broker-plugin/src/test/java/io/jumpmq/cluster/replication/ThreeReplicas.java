@@ -29,7 +29,7 @@ abstract class ThreeReplicas {
     List<ReplicaUnderTest> all;
     private long version;
 
-    /** The next version of the replica set. */
+    /** A builder for the next version of the replica set. */
     final class Next {
         Incarnation leader = a.incarnation();
         long epoch = 1;
@@ -76,7 +76,10 @@ abstract class ThreeReplicas {
         pass(100);
     }
 
-    /** The replica {@link #c} gets a new generation, and follows only once it has adopted the returned set. */
+    /**
+     * Removes {@link #c} from the in-sync set and gives it a new generation. It follows again only once it has adopted
+     * the returned set.
+     */
     ReplicaSet leaveBehindC() {
         Next next = next();
         next.generationOfC = 2;

@@ -11,7 +11,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CutLinksTest {
     private static final Member NODE = new Member(NodeId.of(0, 1), "n1", "node-1", 1, "test");
 
-    /** One letter for each sync: the node is Linked, Missed although it is up, or Down. */
+    /**
+     * Each letter is the node's state at one poll: Linked, Missed although it is up, or Down. An x marks a reported
+     * fault.
+     */
     @ParameterizedTest
     @CsvSource({
         "a cut that heals,        LLLLLMMML, ......xx.",

@@ -37,7 +37,7 @@ class UplinkCodecTest {
     }
 
     @Test
-    void everyMessageKeepsItsBytesAndDecodingErrors() throws IOException {
+    void everyMessageHasTheReleasedEncodingAndDecodingErrors() throws IOException {
         NodeId id = NodeId.of(1, 2);
         Outcome committed = new Outcome.Committed(List.of(new Change.UserDeleted("u")));
         List<Command> commands = List.of(new Command.DeleteUser("u"));
@@ -63,7 +63,7 @@ class UplinkCodecTest {
 
     @ParameterizedTest
     @MethodSource("failures")
-    void aRouterGetsTheFailureThatTheNodeHad(Outcome outcome) {
+    void aFailureOnTheNodeReachesTheRouterUnchanged(Outcome outcome) {
         ByteBuf wire = Unpooled.buffer();
         UplinkCodec.writeOutcome(wire, outcome);
 
