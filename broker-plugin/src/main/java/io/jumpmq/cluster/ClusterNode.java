@@ -279,7 +279,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Deletes the queues that will end with this process, so that clients can declare them again on other nodes. Any thread.
+     * Deletes the queues that will end with this process, so that clients can declare them again on other nodes. Any
+     * thread may call it.
      *
      * @return completed when that is done or has failed; after a failure, the node's next start deletes them
      */

@@ -16,10 +16,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the exclusive and temporary queues of a node that stays unreachable, so that their names and their share of
- * each ring become free. {@link LocalOwners} is the other side, on the node itself. On the catalog's loop.
+ * each ring become free. {@link LocalOwners} is the other side, on the node itself. It runs on the catalog's loop.
  *
- * <p>Every node measures how long each member has been unreachable, so a new leader continues the count; only the leader evicts. Time
- * counts only while this node runs and reaches a majority: its own stall or partition says nothing about the others.
+ * <p>Every node measures how long each member has been unreachable, so a new leader continues the count; only the
+ * leader evicts. Time counts only while this node runs and reaches a majority: its own stall or partition says nothing
+ * about the others.
  */
 final class Evictions {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");

@@ -25,6 +25,8 @@ final class ModelCodec<T> {
     private final List<Property> properties = new ArrayList<>();
 
     /**
+     * Creates the codec of a model class.
+     *
      * @param names the encoded properties in their order, separated by spaces
      * @param formats gives the codec for each type of property
      */
@@ -55,7 +57,11 @@ final class ModelCodec<T> {
         }
     }
 
-    /** @param given the properties that are not encoded, by name */
+    /**
+     * Reads a value.
+     *
+     * @param given the properties that are not encoded, by name
+     */
     @SuppressWarnings("unchecked") // A builder builds its own class.
     T read(ByteBuf in, Map<String, Object> given) {
         T builder = builders.get();

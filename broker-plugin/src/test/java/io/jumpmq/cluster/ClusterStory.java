@@ -428,7 +428,7 @@ final class ClusterStory extends Story {
         cluster.await("all are the same", 60_000, this::haveConverged);
         cluster.run(
                 2_000); // This gives the nodes time to compare rings. A status from a half-open link stays until the
-                        // link times out.
+        // link times out.
         cluster.await("nobody knows of an alarm", 2 * Links.SILENCE_MILLIS, this::isFreeOfAlarms);
     }
 

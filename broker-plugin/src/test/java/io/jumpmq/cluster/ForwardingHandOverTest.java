@@ -27,7 +27,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A hand-over repeats no dead letter or delayed message, whatever its destinations do meanwhile. */
+/**
+ * Tests that a leader transfer duplicates no dead letter or delayed message, even if their destinations are slow or
+ * full.
+ */
 class ForwardingHandOverTest {
     private static final int CHANNEL = 1;
     private static final String HOLDING = "amq.delayed.later";
@@ -41,7 +44,10 @@ class ForwardingHandOverTest {
     private final List<SimulatedClient.Content> received = new ArrayList<>();
     private final SimulatedClient client = connect(first);
 
-    /** The first node leads three sources. All forward to {@code amq.fanout}, whose queues are on the third. */
+    /**
+     * Declares three source queues on the first node. All forward to {@code amq.fanout}, whose queues are on the third
+     * node.
+     */
     ForwardingHandOverTest() throws IOException {
         cluster.await("the start", 20_000, () -> second.hasBegun() && third.hasBegun());
         FieldTable fanout = FieldTable.of(Map.of("x-delayed-type", "fanout"));
@@ -66,7 +72,7 @@ class ForwardingHandOverTest {
 
     @ParameterizedTest
     @ValueSource(strings = {HOLDING, "plain"})
-    void aHandOverRepeatsNothingWhileDestinationsAreSlow(String source) {
+    void aLeaderTransferDuplicatesNothingWhileDestinationsAreSlow(String source) {
         run(new Command.RemoveReplica("/", source, third.id()));
         third.broker().stallDisk(4_500);
         publish(source);
@@ -77,7 +83,7 @@ class ForwardingHandOverTest {
 
     @ParameterizedTest
     @CsvSource({HOLDING + ", false", HOLDING + ", true", "plain, false", "plain, true", "elastic, true"})
-    void aHandOverRepeatsNothingWhileSomeDestinationsAreFull(String source, boolean pagesOut) {
+    void aLeaderTransferDuplicatesNothingWhileSomeDestinationsAreFull(String source, boolean pagesOut) {
         setFull("^[bc]$");
         publish(source);
         if (pagesOut) {

@@ -52,7 +52,8 @@ class OrderedRingTest extends SimulatedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void ringWaitsSurviveACrashAndAHeldHighPriorityMessageBlocksNoOlderOne(Map<String, Object> kind) throws IOException {
+    void ringWaitsSurviveACrashAndAHeldHighPriorityMessageBlocksNoOlderOne(Map<String, Object> kind)
+            throws IOException {
         start(kind);
         moveTo("b");
         publish("new");

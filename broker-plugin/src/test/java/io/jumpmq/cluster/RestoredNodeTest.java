@@ -241,8 +241,8 @@ class RestoredNodeTest extends ReplicationScenario {
      */
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})
-    void afterAnUnmarkedRestoreTheUpToDateNodeStopsAndKeepsItsMessages(boolean staleLedTheCatalog, int changes, int elections)
-            throws IOException {
+    void afterAnUnmarkedRestoreTheUpToDateNodeStopsAndKeepsItsMessages(
+            boolean staleLedTheCatalog, int changes, int elections) throws IOException {
         restoreBesideAStaleNode(staleLedTheCatalog);
         long storeId = queue.set().replicaOn(complete.id()).storeId();
         cluster.queues().forEach(cluster::giveUp);

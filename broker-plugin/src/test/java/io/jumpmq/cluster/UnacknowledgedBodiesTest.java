@@ -91,7 +91,8 @@ class UnacknowledgedBodiesTest {
 
     @ParameterizedTest(name = "{0}, consumer on node {1}, persistent: {2}")
     @MethodSource("queues")
-    void unacknowledgedBodiesRaiseNoAlarmAndAreRedeliveredIntact(Map<String, Object> arguments, int node, boolean isPersistent) {
+    void unacknowledgedBodiesRaiseNoAlarmAndAreRedeliveredIntact(
+            Map<String, Object> arguments, int node, boolean isPersistent) {
         declare(arguments);
         AtomicInteger alarms = new AtomicInteger();
         memory().alarmChanges().await(alarms::incrementAndGet);

@@ -436,7 +436,7 @@ final class Round {
                         "PUT",
                         "permissions/%2f/guest",
                         "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}"); // This restores the permissions, as
-                                                                                    // an operator would.
+                // an operator would.
             }
             Contents repaired = Contents.of(broker);
             repaired.faults().forEach(fault -> wrong("after a repair: " + fault));

@@ -423,7 +423,8 @@ final class QueueStory extends Story {
             workers.forEach(this::reopen);
         }
         if (crash || rules.quorum()) {
-            releaseDeadLetters(); // A crash may undo a dead-lettering, and a quorum queue keeps transient messages that its target would not.
+            releaseDeadLetters(); // A crash may undo a dead-lettering, and a quorum queue keeps transient messages that
+                                  // its target would not.
         }
         counts.add("dead letters that wait across a restart", waitingDeadLetters());
         if (crash) {

@@ -154,8 +154,7 @@ public final class RingWaits {
     public long lastEpoch() {
         long ofQueues = queues.values().stream().mapToLong(QueueRecord::epoch).reduce(0, Math::max);
         return byLosing.keySet().stream()
-                .filter(id ->
-                        !queues.containsKey(id)) // An existing queue's epoch already covers its waits.
+                .filter(id -> !queues.containsKey(id)) // An existing queue's epoch already covers its waits.
                 .flatMap(id -> ofQueue(id).stream())
                 .mapToLong(RingWait::epoch)
                 .reduce(ofQueues, Math::max);

@@ -96,8 +96,7 @@ final class LocalPublishes {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
-            stamps.forget(
-                    publish.origin()); // Force a resumption, or this gap would look like a consumed message.
+            stamps.forget(publish.origin()); // Force a resumption, or this gap would look like a consumed message.
             turnAway(publication);
         } else {
             history.recall(saved);

@@ -131,7 +131,7 @@ final class Resumptions {
                             loop,
                             roll::resumed,
                             origin); // This runs in a later call, because an action that waits for all resumptions may
-                                     // resign.
+                    // resign.
                 });
             }
         });

@@ -102,7 +102,7 @@ final class Intake {
                 && !output.isReplicated()) {
             PublishTicket.accept(
                     ticket); // With a TTL of 0 it had to be delivered at once or not at all, so it is not stored
-                             // either.
+            // either.
             deadLetters.die(entry, DeathReason.EXPIRED);
         } else {
             store(id, entry, ticket, nowMillis);
@@ -150,7 +150,7 @@ final class Intake {
                     null,
                     QueueEntry.NEVER,
                     nowMillis)); // The dead letter gets no stamp, because a stamp would say that the publish was
-                                 // accepted.
+            // accepted.
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);
         }

@@ -231,7 +231,8 @@ final class FailoverConsumer {
                 owner.resigned(leader);
                 return;
             }
-            if (isAccepted) { // The session was already answered; this was a second subscription, at a leader that cannot resume consumers.
+            if (isAccepted) { // The session was already answered; this was a second subscription, at a leader that
+                              // cannot resume consumers.
                 if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
                     fail(outcome == ConsumeOutcome.QUEUE_DELETED);
                 }

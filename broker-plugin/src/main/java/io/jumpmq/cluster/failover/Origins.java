@@ -80,7 +80,7 @@ public final class Origins {
         return hash.getMostSignificantBits() ^ hash.getLeastSignificantBits();
     }
 
-    /** How many publishes were sent again after the loss of a leader or a lane. Any thread. */
+    /** How many publishes were sent again after the loss of a leader or a lane. Any thread may call it. */
     public long resentPublishes() {
         return resent.sum();
     }

@@ -181,7 +181,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
         }
     }
 
-    /** Ends the connection, and tells the peer why. Any thread. */
+    /** Ends the connection, and tells the peer why. Any thread may call it. */
     void end(LinkException reason) {
         ChannelHandlerContext ctx = context;
         if (ctx != null) {
@@ -305,9 +305,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     private void arrivedOn(Loop target) {
         loop = target;
-        if (context()
-                .channel()
-                .isActive()) { // If the peer has already disconnected, nothing would stop the ticks.
+        if (context().channel().isActive()) { // If the peer has already disconnected, nothing would stop the ticks.
             scheduleTick(context());
             tell(LinkMachine::moved);
         }

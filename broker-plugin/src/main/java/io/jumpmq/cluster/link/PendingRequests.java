@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The requests in flight on one lane. Each ends exactly once, with its response or a failure. On the lane's loop. */
+/**
+ * The requests in flight on one lane. Each ends exactly once, with its response or a failure. Use it only on the lane's
+ * loop.
+ */
 public final class PendingRequests {
     private record Pending<R>(Function<ByteBuf, R> decoder, Consumer<R> onResponse, Consumer<String> onFailure) {}
 

@@ -60,7 +60,9 @@ public final class ClusterQueues implements QueuePlacement {
 
     private final Visitors visitors = new Visitors();
 
-    /** The store ids of the local replicas that an {@link UnfinishedMove} empties. On the catalog's loop. */
+    /**
+     * The store ids of the local replicas that an {@link UnfinishedMove} empties. Use it only on the catalog's loop.
+     */
     private final Set<Long> moveSources = new HashSet<>();
 
     private volatile @Nullable Parts parts;
@@ -280,7 +282,7 @@ public final class ClusterQueues implements QueuePlacement {
         return peer == null || peer.isReachable();
     }
 
-    /** Whether a node leads queues that this process cannot reach. Any thread. */
+    /** Whether a node leads queues that this process cannot reach. Any thread may call it. */
     public boolean missesQueuesOf(NodeId node) {
         LeaderNode peer = peers.get(node);
         return peer != null && !peer.isReachable() && !peer.queues().isEmpty();

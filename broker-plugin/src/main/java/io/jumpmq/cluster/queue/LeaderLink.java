@@ -54,7 +54,7 @@ final class LeaderLink {
         return isDown;
     }
 
-    /** Whether no lane is open or opening. Any thread. */
+    /** Whether no lane is open or opening. Any thread may call it. */
     boolean isIdle() {
         return !isConnecting;
     }
@@ -124,12 +124,12 @@ final class LeaderLink {
         return lags;
     }
 
-    /** The publishes whose receipt the node has not reported. Any thread. */
+    /** The publishes whose receipt the node has not reported. Any thread may call it. */
     QueueLag unreceived() {
         return unreceived;
     }
 
-    /** The text of the node's resource alarm, or empty. Any thread. */
+    /** The text of the node's resource alarm, or empty. Any thread may call it. */
     String alarm() {
         return alarm;
     }

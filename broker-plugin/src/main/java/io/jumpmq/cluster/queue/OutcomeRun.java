@@ -20,7 +20,11 @@ final class OutcomeRun implements Publication.Settlement {
     private int count;
     private boolean isClosed;
 
-    /** @param unflushed the runs that the lane flushes at the end of the round */
+    /**
+     * Creates the sender of one queue's outcomes.
+     *
+     * @param unflushed the runs that the lane flushes at the end of the round
+     */
     OutcomeRun(long queue, Outbox outbox, List<OutcomeRun> unflushed) {
         this.queue = queue;
         this.outbox = outbox;

@@ -130,7 +130,7 @@ final class QueueHost implements LaneHandler {
         return extension == Numbers.HELLO;
     }
 
-    /** Sends a {@link Numbers#RESUMPTION_REQUEST}. Any thread. */
+    /** Sends a {@link Numbers#RESUMPTION_REQUEST}. Any thread may call it. */
     void requestResumption(long id) {
         loop.submit(content -> outbox.extend(Numbers.RESUMPTION_REQUEST, content), Unpooled.copyLong(id));
     }

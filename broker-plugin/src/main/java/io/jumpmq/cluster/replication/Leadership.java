@@ -232,17 +232,17 @@ final class Leadership {
         return set != null && parts().inSync.healthy(set) < set.minimum();
     }
 
-    /** Any thread may call it. */
+    /** The disk alarm of a follower that confirms wait for, or empty. Any thread may call it. */
     String alarm() {
         return alarm;
     }
 
-    /** Any thread may call it. */
+    /** The status of each follower. Any thread may call it. */
     List<ReplicationStatus.Follower> followers() {
         return List.of(sessions).stream().map(FollowerSession::status).toList();
     }
 
-    /** Any thread may call it. */
+    /** The numbers of safe and pending commits. Any thread may call it. */
     ReplicationStatus.Batches batches() {
         Parts started = parts;
         return started == null ? ReplicationStatus.Batches.NONE : started.safety.batches();

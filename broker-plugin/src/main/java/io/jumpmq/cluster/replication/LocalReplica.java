@@ -33,7 +33,7 @@ final class LocalReplica implements LogListener {
     private @Nullable Candidacy candidacy;
 
     /**
-     * Opens the log. On the catalog's loop.
+     * Opens the log. Call it on the catalog's loop.
      *
      * @param isUnreplicated whether the queue is in epoch 0, and so runs here at once
      */
@@ -178,13 +178,13 @@ final class LocalReplica implements LogListener {
         log.deleteQueue();
     }
 
-    /** Any thread may call it. */
+    /** The status of each follower; empty unless this replica leads. Any thread may call it. */
     List<ReplicationStatus.Follower> followers() {
         Leadership current = leadership;
         return current == null ? List.of() : current.followers();
     }
 
-    /** Any thread may call it. */
+    /** The numbers of safe and pending commits, if this replica leads. Any thread may call it. */
     ReplicationStatus.Batches batches() {
         Leadership current = leadership;
         return current == null ? ReplicationStatus.Batches.NONE : current.batches();

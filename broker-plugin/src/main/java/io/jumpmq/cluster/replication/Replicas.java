@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Runs this node's replicas: opens, hands over and drops them as the catalog changes. On the catalog's loop, unless stated. */
+/**
+ * Runs this node's replicas: opens, hands over and drops them as the catalog changes. It runs on the catalog's loop,
+ * unless a comment says otherwise.
+ */
 public final class Replicas implements ReplicationStatus {
     /** The default limit of catch-up traffic, in bytes per second. */
     public static final long DEFAULT_CATCH_UP_RATE = 100_000_000;
@@ -52,7 +55,7 @@ public final class Replicas implements ReplicationStatus {
                 new LaneAcceptor(node.loops(), (peer, loop) -> new FollowerLane(loops.get(loop.index()), peer)));
     }
 
-    /** Limits catch-up that no confirm waits for, in bytes per second. Any thread. */
+    /** Limits catch-up that no confirm waits for, in bytes per second. Any thread may call it. */
     public void limitCatchUp(long bytesPerSecond) {
         catchUpRate.limit(bytesPerSecond);
     }

@@ -86,7 +86,7 @@ public final class CatalogFeed implements CatalogRecorder {
         return index;
     }
 
-    /** Any thread may call it. */
+    /** The log index at which each exchange's routes last changed. Any thread may call it. */
     RouteChanges routeChanges() {
         return routeChanges;
     }

@@ -42,7 +42,7 @@ final class CatalogFollower {
         this.applied = applied;
     }
 
-    /** Any thread may call it. */
+    /** How much of the log is applied. Any thread may call it. */
     Progress progress() {
         return progress;
     }

@@ -47,7 +47,7 @@ final class CutLinks {
         nodes.forEach(node -> since.putIfAbsent(node, nowMillis));
     }
 
-    /** Why clients must use another router or a node; empty if no link is cut. Any thread. */
+    /** Why clients must use another router or a node; empty if no link is cut. Any thread may call it. */
     String fault() {
         return fault;
     }

@@ -187,13 +187,13 @@ final class GossipEndpoint implements GossipOutput {
         }
     }
 
-    /** See {@link Routers#router}. Any thread. */
+    /** See {@link Routers#router}. Any thread may call it. */
     io.jumpmq.broker.cluster.@Nullable Member router(NodeId id) {
         Member member = routers.get(id);
         return member == null || !member.isUp() ? null : stateOf(member).member();
     }
 
-    /** See {@link Routers#peers}. Any thread. */
+    /** See {@link Routers#peers}. Any thread may call it. */
     List<MemberState> routers() {
         List<MemberState> known = routers.values().stream()
                 .map(GossipEndpoint::stateOf)

@@ -70,7 +70,7 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
         return Objects.requireNonNull(machine);
     }
 
-    /** Completes when the router has the catalog. Any thread. */
+    /** Completes when the router has the catalog. Any thread may call it. */
     CompletableFuture<?> firstConnection() {
         return firstConnection;
     }

@@ -176,12 +176,12 @@ public final class RouterNode implements Routers, AutoCloseable {
         return new Fitness(following().uplink.fault(), log.isCutOff());
     }
 
-    /** Why the uplink last failed. Any thread. */
+    /** Why the uplink last failed. Any thread may call it. */
     public String lastFailure() {
         return following().uplink.lastFailure();
     }
 
-    /** Where a node or another router is; null if it is unknown. Any thread. */
+    /** Where a node or another router is; null if it is unknown. Any thread may call it. */
     public @Nullable Member member(NodeId id) {
         Member recorded = log.machine().catalog().cluster().member(id);
         return recorded != null

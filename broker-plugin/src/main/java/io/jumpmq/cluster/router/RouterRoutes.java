@@ -21,7 +21,7 @@ final class RouterRoutes implements RouteSource {
     private final Supplier<Progress> progress;
     private final AtomicLong rounds = new AtomicLong(RouteVersion.NO_ROUND);
 
-    /** The fences that wait for the next request. On the catalog's loop. */
+    /** The fences that wait for the next request. Use it only on the catalog's loop. */
     private List<Consumer<Boolean>> waiting = new ArrayList<>();
 
     private boolean isAsking;

@@ -106,12 +106,12 @@ final class Uplink {
         return cuts.fault();
     }
 
-    /** Any thread may call it. */
+    /** Why the uplink last failed. Any thread may call it. */
     String lastFailure() {
         return lastFailure;
     }
 
-    /** Any thread may call it. */
+    /** Whether no node has answered for {@link #CUT_OFF_MILLIS}. Any thread may call it. */
     boolean isCutOffAt(long nowMillis) {
         return nowMillis - syncedMillis > CUT_OFF_MILLIS;
     }

@@ -156,7 +156,8 @@ class ElasticDeclarationTest {
                      0,      0,   2, 2
                       ,  65535,    , 65535
             """)
-    void theLowestBucketPrefetchOfArgumentAndPoliciesAppliesAndZeroIsNoLimit(Long argument, long policy, Long operator, int result) {
+    void theLowestBucketPrefetchOfArgumentAndPoliciesAppliesAndZeroIsNoLimit(
+            Long argument, long policy, Long operator, int result) {
         catalog.queue("q", argument == null ? ELASTIC : elastic(Map.of("x-bucket-prefetch", argument)));
         catalog.run(policy("bucket-prefetch", policy, false));
         if (operator != null) {

@@ -71,8 +71,7 @@ final class EntryLine {
         Chunk drained = first;
         first = Objects.requireNonNull(drained.next, "the line goes on behind a drained chunk");
         head = 0;
-        drained.next =
-                null; // Unlink it, or a dead chunk in the old generation would keep its successors alive.
+        drained.next = null; // Unlink it, or a dead chunk in the old generation would keep its successors alive.
     }
 
     private static final class Chunk {

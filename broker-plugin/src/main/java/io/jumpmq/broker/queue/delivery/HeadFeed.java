@@ -122,8 +122,7 @@ public final class HeadFeed implements Feed {
     public void followUp(Deliveries deliveries, long nowMillis) {
         readAhead(false);
         if (ready.lagBytes() > HEAD_BYTES && isOnlyGrowing() && isAllStored()) {
-            ready.pageOutTail(
-                    HEAD_BYTES); // More in memory would only lengthen GC pauses for all queues.
+            ready.pageOutTail(HEAD_BYTES); // More in memory would only lengthen GC pauses for all queues.
         }
     }
 
