@@ -10,6 +10,7 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,11 +19,14 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -46,8 +50,13 @@ class RetirementIT {
             .limit(KEYS)
             .toList();
 
-    /** The heap after a collection, in a line of the JVM's log. */
-    private static final Pattern HEAP = Pattern.compile("->(\\d+)M\\(");
+    /** The live heap after a full collection, in a line of the JVM's log. */
+    private static final Pattern LIVE_HEAP = Pattern.compile("Pause Full.*->(\\d+)M\\(");
+
+    /** The bodies of a million messages take six times as much. */
+    private static final int MAX_LIVE_MEGABYTES = 64;
+
+    private static final Pattern CONTINUED = Pattern.compile("is retiring.*moving (\\d+) messages");
 
     private final List<NodeProcess> nodes = new ArrayList<>();
     private final List<Connection> connections = new ArrayList<>();
@@ -60,6 +69,9 @@ class RetirementIT {
 
     private final AtomicInteger confirmed = new AtomicInteger();
 
+    private Channel publisher;
+    private volatile NodeProcess killed;
+
     @AfterEach
     void stop() throws InterruptedException {
         for (NodeProcess node : nodes) {
@@ -70,22 +82,58 @@ class RetirementIT {
 
     @Test
     void aBacklogMovesInOrderAlthoughItsLeaderIsKilled(@TempDir Path folder) throws Exception {
-        retire(20_000, folder);
+        start(folder);
+        fill(20_000);
+        retire();
     }
 
-    /** The bodies alone are three times as large as a node's heap. */
     @Test
     @Tag("sweep")
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void aMillionMessagesMoveInASmallHeap(@TempDir Path folder) throws Exception {
-        retire(1_000_000, folder);
+        start(folder);
+        ScheduledExecutorService collector = Executors.newSingleThreadScheduledExecutor();
+        try {
+            fill(1_000_000);
+            collectGarbage();
+            var unused = collector.scheduleWithFixedDelay(this::collectGarbage, 2, 2, TimeUnit.SECONDS);
+            retire();
+        } finally {
+            collector.shutdownNow();
+        }
+        for (NodeProcess node : nodes) {
+            List<Integer> megabytes = LIVE_HEAP
+                    .matcher(Files.readString(folder.resolve(node.name + ".gc")))
+                    .results()
+                    .map(found -> Integer.valueOf(found.group(1)))
+                    .toList();
+            System.out.println(node.name + ", live heap in MB: " + megabytes);
+            assertThat(megabytes).isNotEmpty().allMatch(live -> live <= MAX_LIVE_MEGABYTES);
+        }
     }
 
-    private void retire(int backlog, Path folder) throws Exception {
-        start(folder);
+    private void collectGarbage() {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        try {
+            for (NodeProcess node :
+                    nodes.stream().filter(node -> node != killed).toList()) {
+                new ProcessBuilder(jcmd, node.pid(), "GC.run")
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .start()
+                        .waitFor();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void fill(int backlog) throws Exception {
         NodeProcess survivor = nodes.get(0);
         NodeProcess leader = nodes.get(1);
-        Channel publisher = connect(survivor).createChannel();
+        publisher = connect(survivor).createChannel();
         publisher.exchangeDeclare("orders", "x-consistent-hash", true);
         publisher.confirmSelect();
         bind(leader, "a");
@@ -94,8 +142,11 @@ class RetirementIT {
         survivor.awaitBindings("orders", 3);
         publishWhile(publisher, () -> confirmed.get() < backlog);
         assertThat(survivor.get("queues/%2F/a").path("messages").asInt()).isEqualTo(backlog);
-        int[] collectionsBefore =
-                nodes.stream().mapToInt(node -> heaps(node, folder).size()).toArray();
+    }
+
+    private void retire() throws Exception {
+        NodeProcess survivor = nodes.get(0);
+        int backlog = confirmed.get();
         for (String queue : SUCCESSORS) {
             Channel consumer = connect(survivor).createChannel();
             consumer.basicQos(BATCH);
@@ -107,8 +158,11 @@ class RetirementIT {
         CompletableFuture<Void> publishing = CompletableFuture.runAsync(() -> publishWhile(publisher, isRetiring::get));
         assertThat(survivor.status("POST", RETIREMENTS, "{\"queues\": [\"a\"]}"))
                 .isEqualTo(200);
-        awaitReceived(backlog / 4);
-        leader.kill();
+        NodeProcess.await(
+                "a tenth has moved",
+                () -> survivor.get(RETIREMENTS).at("/0/moved").asInt() >= backlog / 10);
+        killed = nodes.get(1);
+        killed.kill();
         awaitReceived(backlog);
         NodeProcess.await("the retirement has ended", () -> {
             JsonNode running = survivor.get(RETIREMENTS);
@@ -126,16 +180,10 @@ class RetirementIT {
                 .as("messages that came after a later one of their key")
                 .isZero();
         assertThat(survivor.get("queues/%2F/a").path("messages").asInt(-1)).isZero();
-        assertThat(survivor.log() + nodes.get(2).log()).contains("is retiring");
-        for (int i = 0; i < nodes.size(); i++) {
-            List<Integer> heaps = heaps(nodes.get(i), folder);
-            System.out.printf(
-                    "%s, most heap after a collection: %d MB while the backlog grew, %d MB while it moved%n",
-                    nodes.get(i).name,
-                    heaps.stream().limit(collectionsBefore[i]).reduce(0, Math::max),
-                    heaps.stream().skip(collectionsBefore[i]).reduce(0, Math::max));
-            assertThat(nodes.get(i).log()).doesNotContain("OutOfMemoryError");
-        }
+        Matcher continued = CONTINUED.matcher(survivor.log() + nodes.get(2).log());
+        assertThat(continued.find()).as("another leader has continued").isTrue();
+        System.out.println("left for the next leader: " + continued.group(1));
+        assertThat(Integer.parseInt(continued.group(1))).isPositive();
     }
 
     private void start(Path folder) throws IOException {
@@ -200,17 +248,6 @@ class RetirementIT {
         while (firstMissing() < count) {
             int missing = firstMissing();
             NodeProcess.await("message " + missing + " has arrived", () -> firstMissing() > missing);
-        }
-    }
-
-    private static List<Integer> heaps(NodeProcess node, Path folder) {
-        try {
-            return HEAP.matcher(Files.readString(folder.resolve(node.name + ".gc")))
-                    .results()
-                    .map(found -> Integer.valueOf(found.group(1)))
-                    .toList();
-        } catch (IOException e) {
-            throw new AssertionError(e);
         }
     }
 }

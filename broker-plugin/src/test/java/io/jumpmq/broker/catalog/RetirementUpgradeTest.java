@@ -1,0 +1,63 @@
+package io.jumpmq.broker.catalog;
+
+import static io.jumpmq.broker.catalog.CatalogUnderTest.CONNECTION;
+import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.jumpmq.broker.catalog.decision.OlderRouters;
+import io.jumpmq.broker.catalog.decision.OrderingRules;
+import io.jumpmq.broker.cluster.Member;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.node.TestIds;
+import io.jumpmq.value.FieldTable;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Nodes and routers of release 0.2.0 can read neither a retirement nor the policy key {@code retire-after}. */
+class RetirementUpgradeTest {
+    private static final Command RETIRE = new Command.RetireQueues(V, "x", List.of("a"), OptionalLong.empty());
+    private static final Command POLICY = new Command.SetPolicy(
+            V, Policy.of("p", "", Policy.Target.EXCHANGES, 0, Map.of("retire-after", 1_000), false));
+    private static final Command ADMIT_OLDER =
+            new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 5);
+
+    private final CatalogUnderTest node = new CatalogUnderTest();
+
+    @BeforeEach
+    void declare() {
+        node.run(new Command.DeclareExchange(
+                V, "x", "x-consistent-hash", true, false, false, FieldTable.EMPTY, CONNECTION));
+        for (String queue : List.of("a", "b")) {
+            node.queue(queue, Map.of());
+            node.run(new Command.Bind(V, "x", DestinationKind.QUEUE, queue, "1", FieldTable.EMPTY, CONNECTION));
+        }
+        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(node.catalog::apply);
+    }
+
+    @Test
+    void neitherIsProposedWhileAnOlderNodeIsAMember() {
+        node.run(ADMIT_OLDER);
+        for (Command command : List.of(RETIRE, POLICY)) {
+            assertThatThrownBy(() -> OrderingRules.requireProposable(command, node.catalog))
+                    .hasMessageContaining("finish the upgrade");
+        }
+    }
+
+    @Test
+    void anOlderNodeCannotJoinDuringARetirement() {
+        node.run(RETIRE);
+        assertThatThrownBy(() -> node.run(ADMIT_OLDER)).hasMessageContaining("retiring queues");
+    }
+
+    @Test
+    void bothWouldCutAnOlderRouterOff() {
+        assertThat(OlderRouters.introducedBy(RETIRE, node.catalog)).contains("retiring a queue");
+        assertThat(OlderRouters.introducedBy(POLICY, node.catalog)).contains("a policy with the key retire-after");
+    }
+}
