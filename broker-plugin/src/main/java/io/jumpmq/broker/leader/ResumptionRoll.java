@@ -26,12 +26,6 @@ final class ResumptionRoll {
 
     private static final long MAX_CHECK_MILLIS = 320;
 
-    /**
-     * How long to wait before asking the missing origins to resume. They resume without being asked, but they retry
-     * slowly when thousands of queues wait.
-     */
-    private static final long FIRST_REQUEST_MILLIS = 140;
-
     private final QueueContext context;
     private final QueueRecord queue;
     private final Loop loop;
@@ -64,7 +58,7 @@ final class ResumptionRoll {
     /** Runs an action once all loops of all {@link Claimants} have resumed. */
     void whenComplete(Runnable action) {
         waiting.add(action);
-        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + FIRST_REQUEST_MILLIS);
+        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + Claimants.REQUEST_MILLIS);
     }
 
     private void check(Runnable action, long intervalMillis, long requestAtMillis) {

@@ -11,7 +11,7 @@ import java.util.Set;
  * may call it.
  */
 public final class Claimants {
-    /** How long a leader waits between its requests for a resumption. */
+    /** How long a leader waits for a resumption before it requests one, and between its requests. */
     public static final long REQUEST_MILLIS = 1_000;
 
     private Claimants() {}

@@ -62,7 +62,7 @@ public interface QueuePlacement {
     /**
      * Asks a node's loops to resume with a queue's leader on this node, unless they have. Any thread.
      *
-     * @return false if that node's release does not know this request, so that it may never resume
+     * @return false for a router without a lane, which cannot get the request and may never resume
      */
     default boolean requestResumption(NodeId node, QueueRecord queue) {
         return false;

@@ -42,7 +42,7 @@ final class EmptyResumption {
         if (reply instanceof QueueReply.Answered<Resumed>) {
             queue.noteUp();
         } else if (waitedMillis < retryMillis) {
-            origin.backoff.schedule(this::send, waitedMillis);
+            origin.loop.schedule(this::send, LeaderBackoff.delayMillis(waitedMillis));
         }
     }
 }

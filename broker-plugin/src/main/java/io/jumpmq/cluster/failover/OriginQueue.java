@@ -399,13 +399,13 @@ final class OriginQueue {
             return;
         }
         current.isRetryScheduled = true;
-        origin.backoff.schedule(
+        loop.schedule(
                 () -> {
                     if (pause == current && attachment == null) {
                         resume();
                     }
                 },
-                now - Math.max(current.startMillis, epochMillis));
+                LeaderBackoff.delayMillis(now - Math.max(current.startMillis, epochMillis)));
     }
 
     /**

@@ -29,7 +29,6 @@ public final class Origins {
         final Loop loop;
         final Origin origin;
         final Pauses pauses;
-        final LeaderBackoff backoff;
         private long keptBytes;
         private long reportedBytes;
         private @Nullable Message lastKept;
@@ -38,7 +37,6 @@ public final class Origins {
             this.loop = loop;
             this.origin = origin;
             this.pauses = new Pauses(loop);
-            this.backoff = new LeaderBackoff(loop);
         }
 
         /** Charges a publish to the memory budget, once for all queues that it is routed to. Returns the charge. */

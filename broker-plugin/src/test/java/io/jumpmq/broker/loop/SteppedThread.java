@@ -8,7 +8,6 @@ import java.util.List;
 public final class SteppedThread implements LoopThread {
     final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     public final List<Runnable> timers = new ArrayList<>();
-    public final List<Long> delaysMillis = new ArrayList<>();
     public final List<Throwable> failures = new ArrayList<>();
     public int wakeUps;
     long nowMillis = 42;
@@ -22,7 +21,6 @@ public final class SteppedThread implements LoopThread {
     @Override
     public Timer schedule(Runnable task, long delayMillis) {
         timers.add(task);
-        delaysMillis.add(delayMillis);
         return () -> timers.remove(task);
     }
 

@@ -55,7 +55,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aNewLeaderWaitsOneSecondForANodeOfAnEarlierRelease() throws IOException {
+    void aNewLeaderWaitsOneSecondForAnOriginThatCannotBeAskedToResume() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client late = test.connect(2);
         late.subscribe(2, false);
