@@ -52,7 +52,7 @@ public final class FrameReader {
         }
         int start = in.readerIndex();
         long length = in.getUnsignedInt(start + 3);
-        if (length > payloadMax + OVERHEAD) { // As in RabbitMQ: some clients count the payload alone.
+        if (length > payloadMax + OVERHEAD) { // As in RabbitMQ: some clients omit the framing from frame_max.
             throw new AmqpException(
                     ReplyCode.FRAME_ERROR,
                     "type " + in.getUnsignedByte(start) + ", all octets = <<>>: {frame_too_large," + length + ","
@@ -68,8 +68,9 @@ public final class FrameReader {
     }
 
     /**
-     * When {@link #next} has returned false: takes a long body frame in parts as it arrives, so that it need not be collected first.
-     * The last part is never empty, and is taken only together with a valid end octet.
+     * Reads the next part of a long body frame that has not fully arrived, so that the frame need not be buffered
+     * whole. Call it when {@link #next} has returned false. The last part is never empty, and is returned only together
+     * with a valid end octet.
      */
     public boolean nextPart(ByteBuf in) {
         if (missingBytes == 0) {
@@ -106,7 +107,7 @@ public final class FrameReader {
         return true;
     }
 
-    /** The bytes of the frame's payload that later {@linkplain #nextPart parts} will bring. */
+    /** The bytes of the frame's payload that remain for later {@linkplain #nextPart parts}. */
     public int missingBytes() {
         return missingBytes;
     }

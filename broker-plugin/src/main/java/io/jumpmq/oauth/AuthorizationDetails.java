@@ -34,7 +34,10 @@ final class AuthorizationDetails {
                         .map(action -> TAGS.contains(action) ? "tag:" + action : action + ":" + resources));
     }
 
-    /** {@code VHOST/RESOURCE/ROUTING_KEY}, unless the location is on another server, or names both a queue and an exchange. */
+    /**
+     * Converts a location to {@code VHOST/RESOURCE/ROUTING_KEY}. The result is empty if the location is on another
+     * server, or names both a queue and an exchange.
+     */
     private static Stream<String> resources(String location, String server) {
         Map<String, String> parts = new HashMap<>();
         for (String part : location.split("/", -1)) {

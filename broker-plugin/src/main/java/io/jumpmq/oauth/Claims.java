@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 record Claims(Map<String, Object> values) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** A claim may be repeated with the same value. A numeric {@code sub} counts as text. */
+    /**
+     * Parses a token's JSON payload. A claim may be repeated only with the same value. A numeric {@code sub} is
+     * converted to text.
+     */
     static Claims parse(String payload) {
         Map<String, Object> values = new HashMap<>();
         try (JsonParser parser = JSON.createParser(payload)) {
@@ -48,12 +51,18 @@ record Claims(Map<String, Object> values) {
         return typed("iss", String.class, "a string");
     }
 
-    /** As in RabbitMQ, spaces separate the audiences in a single string, but not those in an entry of a list. */
+    /**
+     * The audiences in the {@code aud} claim. As in RabbitMQ, a single string is split at spaces, but the entries of a
+     * list are not.
+     */
     List<String> audience() {
         return ResourceServer.listed(values.get("aud")).toList();
     }
 
-    /** A claim in seconds since 1970. A time beyond the range of milliseconds becomes the nearest one within it. */
+    /**
+     * Reads a claim that holds seconds since 1970; null if it is absent. The time is clamped to the range of a long in
+     * milliseconds.
+     */
     @Nullable Instant time(String name) {
         Number seconds = typed(name, Number.class, "a number");
         return seconds == null ? null : Instant.ofEpochMilli((long) (seconds.doubleValue() * 1000));

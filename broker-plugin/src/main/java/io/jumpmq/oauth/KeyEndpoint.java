@@ -52,12 +52,20 @@ public final class KeyEndpoint {
                 .build();
     }
 
-    /** Throws {@link IllegalArgumentException} for a URL that is not secure. */
+    /**
+     * Creates an endpoint.
+     *
+     * @throws IllegalArgumentException if the URL is not secure
+     */
     public static KeyEndpoint at(String url, SSLContext tls) {
         return new KeyEndpoint(url, false, tls);
     }
 
-    /** Throws {@link IllegalArgumentException} for a URL that is not secure. */
+    /**
+     * Creates an endpoint.
+     *
+     * @throws IllegalArgumentException if the URL is not secure
+     */
     public static KeyEndpoint discovered(String issuer, String path, Map<String, String> parameters, SSLContext tls) {
         String query = parameters.entrySet().stream()
                 .map(entry -> entry.getKey() + "=" + URLEncoder.encode(entry.getValue(), UTF_8))
@@ -78,7 +86,7 @@ public final class KeyEndpoint {
         return uri;
     }
 
-    /** The public keys. A failure's message begins with the URL that caused it. */
+    /** Fetches the provider's public keys. A failure's message begins with the URL that caused it. */
     CompletableFuture<KeySet> fetch() {
         CompletableFuture<URI> keys = isDiscovery ? get(uri, KeyEndpoint::keysUri) : completedFuture(uri);
         return keys.thenCompose(target -> get(target, KeyEndpoint::publicKeys));
@@ -126,7 +134,10 @@ public final class KeyEndpoint {
                 : follow(redirect(response, redirectsLeft), redirectsLeft - 1, deadlineNanos));
     }
 
-    /** Another origin could supply its own keys, so a redirect must keep the scheme, host and port. */
+    /**
+     * Returns the target of a redirect. It must keep the scheme, host and port, because another origin could supply its
+     * own keys.
+     */
     private static URI redirect(HttpResponse<?> response, int redirectsLeft) {
         URI next = response.headers()
                 .firstValue("Location")

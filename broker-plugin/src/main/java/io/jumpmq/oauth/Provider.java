@@ -34,12 +34,12 @@ public final class Provider {
     private final @Nullable PublishedKeys published;
 
     /**
-     * Reads the static keys.
+     * Creates a provider, and reads its static keys.
      *
-     * @param issuer what the claim {@code iss} must be; null: it is not checked
-     * @param algorithms empty: all that are supported
-     * @param defaultKey the key id of tokens that name none
-     * @param keyFiles by key id
+     * @param issuer the required value of the claim {@code iss}; null if it is not checked
+     * @param algorithms the accepted signature algorithms; empty for all supported ones
+     * @param defaultKey the key id for tokens that name none
+     * @param keyFiles the files of the static keys, by key id
      * @throws IllegalArgumentException when an algorithm or a file cannot be used
      */
     public Provider(
@@ -115,7 +115,10 @@ public final class Provider {
                 : published.find(id);
     }
 
-    /** The key decides the algorithm's family: otherwise a token could use a public key as its HMAC secret. */
+    /**
+     * Whether a key may verify signatures of this algorithm. The key's type must match, or a forged token could use a
+     * public key as its HMAC secret.
+     */
     private static boolean fits(JWK key, JWSAlgorithm algorithm) {
         return key.getKeyType().equals(KeyType.forAlgorithm(algorithm))
                 && (key.getAlgorithm() == null || key.getAlgorithm().equals(algorithm))

@@ -16,13 +16,13 @@ import org.slf4j.LoggerFactory;
  * fetched again, so that a withdrawn key stops working. A failed fetch keeps the cached keys. No method blocks.
  */
 public final class PublishedKeys {
-    /** The id of a key that has none. */
+    /** The id that is assumed for a key without one. */
     private static final String DEFAULT_ID = "default";
 
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.oauth");
     private static final long MAX_AGE_MILLIS = 300_000;
 
-    /** Tokens with invented key ids cannot cause more fetches than one in this time. */
+    /** The shortest time between two fetches, so that tokens with invented key ids cannot flood the provider. */
     private static final long FETCH_INTERVAL_MILLIS = 1_000;
 
     /** How long a login with a cached key waits for a slow provider. */
@@ -66,7 +66,7 @@ public final class PublishedKeys {
         return cached(id);
     }
 
-    /** The clock may have been set back. */
+    /** The age of the cached keys. It is an absolute value, because the clock may have been set back. */
     private long ageMillis() {
         return Math.abs(clock.millis() - fetchedAtMillis);
     }

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * An audience that the broker accepts, with the rules that turn a token's claims into a name, tags and permissions.
  *
- * @param type of the rich authorization requests that apply; null: none do
+ * @param type the type of the rich authorization requests that apply; null if none do
  * @param scopeClaims the paths of further claims with scopes, with dots between nested names
- * @param aliases the space-separated scopes that a scope stands for
- * @param nameClaims tried before {@code sub} and {@code client_id}
+ * @param aliases maps an alias to the space-separated scopes that it stands for
+ * @param nameClaims the claims that are tried for the user name, before {@code sub} and {@code client_id}
  */
 public record ResourceServer(
         String id,
@@ -35,14 +35,14 @@ public record ResourceServer(
         Map<String, String> aliases,
         List<String> nameClaims,
         Provider provider) {
-    /** The second claim appears in Keycloak's requesting party tokens. */
+    /** The claims that are always searched for scopes. The second appears in Keycloak's requesting party tokens. */
     private static final List<String> STANDARD_SCOPE_CLAIMS = List.of("scope", "authorization.permissions.scopes");
 
     private static final Pattern UNESCAPED_DOT = Pattern.compile("(?<!\\\\)\\.");
     private static final String TAG = "tag:";
     private static final int MAX_NAME_BYTES = 255;
 
-    /** <code>{vhost}</code> is not a claim: a scope resolves it at each check. */
+    /** Matches a claim variable in a scope. It skips <code>{vhost}</code>, which the scope resolves at each check. */
     private static final Pattern VARIABLE = Pattern.compile("\\{(?!vhost})([^{}]*)}");
 
     /** What the claims of a verified token grant. */
@@ -95,7 +95,10 @@ public record ResourceServer(
         return nameAndRest.length == 1 ? Stream.ofNullable(value) : at(value, nameAndRest[1]);
     }
 
-    /** An additional claim is a space-separated text, a list, or a map from resource server ids to either. */
+    /**
+     * Reads the scopes in a claim, which is a space-separated text, a list, or a map from resource server ids to
+     * either.
+     */
     private Stream<String> scopesIn(Object claim) {
         return claim instanceof Map<?, ?> byServer
                 ? listed(byServer.get(id)).map(scope -> id + "." + scope)

@@ -24,13 +24,16 @@ public final class TokenBackend implements Backend.Tokens {
     private static final int THREADS = 2;
     private static final int IDLE_SECONDS = 30;
 
-    /** A fresh token is valid although the issuer's clock is this far ahead. */
+    /** How far the issuer's clock may be ahead of this node's without a new token being refused. */
     private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
     private final List<ResourceServer> servers;
     private final Clock clock;
 
-    /** A connection has one login in flight, so the connection limits bound the queue. */
+    /**
+     * The threads that verify tokens. Their queue needs no limit, because each connection has at most one login in
+     * flight.
+     */
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
             THREADS, THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(task, "jumpmq-oauth");
@@ -38,7 +41,7 @@ public final class TokenBackend implements Backend.Tokens {
                 return thread;
             });
 
-    /** Starts no thread and sends no request before the first token arrives. */
+    /** Creates the backend. It starts no thread and sends no request before the first token arrives. */
     public TokenBackend(List<ResourceServer> servers, Clock clock) {
         this.servers = List.copyOf(servers);
         this.clock = clock;

@@ -6,12 +6,15 @@ import java.util.concurrent.CompletableFuture;
 public sealed interface Backend {
     Backend INTERNAL = new Internal();
 
-    /** The catalog's users. */
+    /** Checks passwords against the users in the catalog. */
     record Internal() implements Backend {}
 
     /** Takes the password as an OAuth 2 token, and ignores the user name. */
     non-sealed interface Tokens extends Backend {
-        /** Returns at once. The result completes normally, on any thread, within a few seconds. */
+        /**
+         * Verifies a token without blocking. The result never completes exceptionally, and arrives on any thread within
+         * a few seconds.
+         */
         CompletableFuture<Authenticator.Outcome> verify(String token);
     }
 }

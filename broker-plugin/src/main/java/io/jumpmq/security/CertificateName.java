@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 @PublicApi
 public record CertificateName(Source source, Alternative alternative, int index) {
-    /** As in RabbitMQ. */
+    /** The whole distinguished name, which is RabbitMQ's default too. */
     public static final CertificateName DEFAULT = new CertificateName(Source.DISTINGUISHED_NAME, Alternative.DNS, 0);
 
     /** The certificate field that holds the name. */

@@ -17,7 +17,7 @@ public record Mechanisms(
         List<Mechanism> offered,
         CertificateName certificateName,
         @Nullable Credentials anonymous) {
-    /** Only the password mechanisms. */
+    /** The default settings, which offer only the password mechanisms. */
     public static final Mechanisms DEFAULT =
             new Mechanisms(List.of(Mechanism.PLAIN, Mechanism.AMQPLAIN), CertificateName.DEFAULT, null);
 

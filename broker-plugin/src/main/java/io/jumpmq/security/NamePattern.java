@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 @PublicApi
 public final class NamePattern {
-    /** Names have at most 255 bytes, and the JDK needs quadratic time to compile a long literal. */
+    /**
+     * The longest pattern. Names have at most 255 bytes, and the JDK needs quadratic time to compile a long literal.
+     */
     static final int MAX_CHARACTERS = 4_096;
 
     /**

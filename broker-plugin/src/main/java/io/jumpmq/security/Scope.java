@@ -25,7 +25,10 @@ public final class Scope {
         keys = parts.group(4) == null ? null : new Wildcard(parts.group(4));
     }
 
-    /** Empty if the text is not a permission: tokens also carry scopes for other purposes. */
+    /**
+     * Parses a scope. Returns empty if the text is not a permission, because tokens also carry scopes for other
+     * purposes.
+     */
     public static Optional<Scope> parse(String text) {
         Matcher parts = FORM.matcher(text);
         try {
@@ -43,7 +46,10 @@ public final class Scope {
         return operation == wanted && covers(vhost) && resources.matches(resource, vhost);
     }
 
-    /** As in RabbitMQ, a scope without a routing key part allows no key on a topic exchange. */
+    /**
+     * Whether the scope allows this routing key on a topic exchange. As in RabbitMQ, a scope without a routing key part
+     * allows none.
+     */
     boolean allowsKey(String vhost, String key) {
         return keys != null && keys.matches(key, vhost);
     }

@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a verified OAuth 2 token grants. It takes no permission from a catalog user of the same name.
+ * The name, tags and permissions that a verified OAuth 2 token grants. It inherits no permissions from a catalog user
+ * of the same name.
  *
- * @param expiresAtMillis in wall-clock time; {@link Long#MAX_VALUE}: never
+ * @param expiresAtMillis in wall-clock time; {@link Long#MAX_VALUE} if the token never expires
  */
 public record Token(String name, Set<String> tags, List<Scope> scopes, long expiresAtMillis) implements Principal {
     /** The longest encoded token. */

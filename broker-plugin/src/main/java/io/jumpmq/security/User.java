@@ -19,10 +19,10 @@ public record User(
         Map<String, Map<String, TopicPermission>> topicPermissions,
         UserLimits limits)
         implements Principal {
-    /** May do everything in the management interfaces. */
+    /** The tag of a user who may do everything in the management interfaces. */
     public static final String ADMINISTRATOR = "administrator";
 
-    /** May publish with another user's name in the {@code user-id} property. */
+    /** The tag of a user who may publish with another user's name in the {@code user-id} property. */
     public static final String IMPERSONATOR = "impersonator";
 
     public User {

@@ -17,7 +17,11 @@ public final class Wildcard {
     /** The literal text around the asterisks. */
     private final List<String> parts;
 
-    /** Throws {@link IllegalArgumentException} for invalid percent-encoding. */
+    /**
+     * Parses a pattern.
+     *
+     * @throws IllegalArgumentException if its percent-encoding is invalid
+     */
     public Wildcard(String text) {
         this.text = text;
         this.namesVhost = text.contains(VHOST);

@@ -39,10 +39,10 @@ public final class AckBarrier implements Publisher.Watcher {
     private final LongAdder waitingOnNode;
     private final HeldDeliveries deliveries = new HeldDeliveries();
 
-    /** Oldest first; the first always has a publish in flight. */
+    /** The batches of publishes that settlements wait for, oldest first. The first always has a publish in flight. */
     private final ArrayDeque<Batch> batches = new ArrayDeque<>(0);
 
-    /** Deliveries from durable queues that the client has not settled. */
+    /** The number of deliveries from durable queues that the client has not settled. */
     private int held;
 
     private int deferred;
@@ -69,7 +69,11 @@ public final class AckBarrier implements Publisher.Watcher {
         }
     }
 
-    /** @param waitingOnNode counts the waiting settlements of all connections, for a clean shutdown */
+    /**
+     * Creates a barrier.
+     *
+     * @param waitingOnNode counts the waiting settlements of all connections, for a clean shutdown
+     */
     AckBarrier(Loop loop, LongAdder waitingOnNode) {
         this.loop = loop;
         this.waitingOnNode = waitingOnNode;
@@ -140,7 +144,12 @@ public final class AckBarrier implements Publisher.Watcher {
         return defers(record, queue, how, delivery, parkedSoFar);
     }
 
-    /** Like the method above, with the value that {@link #parkedSoFar} had at the time of the delivery. */
+    /**
+     * Like the other {@code defers}, but the settlement waits for parked messages only if one was parked after the
+     * delivery was made.
+     *
+     * @param parkedBefore the value of {@link #parkedSoFar} at the time of the delivery
+     */
     public boolean defers(QueueRecord record, QueuePort queue, Settlement how, Delivery delivery, long parkedBefore) {
         forget(record);
         boolean mayHaveParkedCopy = hasParked && parkedSoFar > parkedBefore;

@@ -26,7 +26,7 @@ public abstract class Admitted implements Stage {
     private Admission admission;
     private long tokenRefreshes;
 
-    @SuppressWarnings("this-escape") // The gate calls back only in a later turn of this loop.
+    @SuppressWarnings("this-escape") // The publish gate calls back only in a later turn of this loop.
     protected Admitted(PacedConnection<?> connection, Admission admission) {
         this.connection = connection;
         this.catalog = connection.context().broker().catalog();
@@ -49,14 +49,20 @@ public abstract class Admitted implements Stage {
         return connection.onQueueUnreachable();
     }
 
-    /** Must be called with the outcome of each publish for which the client expects an answer. */
+    /**
+     * Calls {@link #onQueueUnreachable} if a publish did not reach its queue, or may not have. Must be called with the
+     * outcome of each publish for which the client expects an answer.
+     */
     public final void onPublished(PublishOutcome outcome) {
         if (outcome == PublishOutcome.UNREACHABLE || outcome == PublishOutcome.UNKNOWN) {
             onQueueUnreachable();
         }
     }
 
-    /** Must be called with each failure that closes a channel or link. */
+    /**
+     * Calls {@link #onQueueUnreachable} if the failure reports an unreachable queue. Must be called with each failure
+     * that closes a channel or link.
+     */
     public final void onFailed(AmqpException failure) {
         if (failure instanceof QueueUnreachableException) {
             onQueueUnreachable();
@@ -92,8 +98,8 @@ public abstract class Admitted implements Stage {
     }
 
     /**
-     * While a link to another node is cut, publishes without confirms are watched too, so that a failed one closes the
-     * connection.
+     * Returns the callback for the outcome of a new publish, or null if none is needed. While a link to another node is
+     * cut, publishes without confirms get a callback too, so that a failed one closes the connection.
      */
     private Publication.@Nullable Settlement watchPublish() {
         Publication.Settlement barrier = ackBarrier.watch();
@@ -130,7 +136,10 @@ public abstract class Admitted implements Stage {
         return admission.authorization();
     }
 
-    /** Changes whenever a route or a permission may have changed. A cached publishing target is valid until then. */
+    /**
+     * A number that changes whenever a route or a permission may have changed. A cached publishing target is valid
+     * while the number stays the same.
+     */
     public final long routingVersion() {
         return catalog.routingVersion() + tokenRefreshes;
     }

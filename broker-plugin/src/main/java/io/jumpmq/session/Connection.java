@@ -38,8 +38,8 @@ public interface Connection {
     }
 
     /**
-     * Whether the client has sent more than heartbeats in the last second, or waits for memory to do so. A client with a blocking
-     * socket cannot read meanwhile.
+     * Whether the client has sent more than heartbeats in the last second, or is waiting for the broker to have memory
+     * for its input. A client with a blocking socket cannot read while it sends.
      */
     default boolean isClientSending() {
         return false;
@@ -48,7 +48,7 @@ public interface Connection {
     /** Called when the socket becomes writable again. */
     void onWritable();
 
-    /** Must be called about once a second. */
+    /** Checks timeouts and sends heartbeats. Must be called about once a second. */
     void onTick(long nowMillis);
 
     /** Closes the connection because the broker is stopping or an operator has asked for it. */

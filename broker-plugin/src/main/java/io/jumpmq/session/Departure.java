@@ -24,10 +24,10 @@ public final class Departure {
     private final Cause cause;
     private final ConsumerExit exit;
 
-    /** The number of deliveries that may have crashed the worker. */
+    /** The number of unsettled deliveries that the worker may have been processing when it failed. */
     private int suspects;
 
-    /** The delivery that has timed out, or else the prime suspect. */
+    /** The delivery that has timed out, or else the one most likely to have crashed the worker (the prime suspect). */
     private @Nullable Delivery blamed;
 
     private long blamedSinceMillis;
@@ -37,17 +37,20 @@ public final class Departure {
         this.cause = exit == ConsumerExit.INTERRUPTED ? Cause.INTERRUPTED : cause;
     }
 
-    /** The client closes normally and reports no error. */
+    /** Creates the departure of a client that closes normally and reports no error. */
     public static Departure closed(ConnectionContext context) {
         return new Departure(context, Cause.CLOSED);
     }
 
-    /** The client has disconnected, has caused a protocol error, or reports an error. */
+    /** Creates the departure of a client that has disconnected, has caused a protocol error, or reports an error. */
     public static Departure failed(ConnectionContext context) {
         return new Departure(context, Cause.FAILED);
     }
 
-    /** The broker or an operator closes the channel or connection, through no fault of the client. */
+    /**
+     * Creates the departure for a channel or connection that the broker or an operator closes, through no fault of the
+     * client.
+     */
     public static Departure interrupted(ConnectionContext context) {
         return new Departure(context, Cause.INTERRUPTED);
     }
@@ -58,7 +61,7 @@ public final class Departure {
         return departure;
     }
 
-    /** The broker closes the channel, link or connection with this error. */
+    /** Creates the departure for a channel, link or connection that the broker closes with this error. */
     public static Departure after(ConnectionContext context, AmqpException failure) {
         if (failure instanceof DeliveryTimeoutException timeout) {
             return timedOut(context, timeout.delivery);
@@ -76,8 +79,9 @@ public final class Departure {
     }
 
     /**
-     * Notes an unsettled delivery. The prime suspect is the one that has come back most often, and among equals the
-     * oldest, because most workers process their deliveries in order. A first delivery is never the prime suspect.
+     * Records an unsettled delivery, and updates the prime suspect: the delivery most likely to have crashed the
+     * worker. That is the one that has been requeued most often, and among equals the oldest, because most workers
+     * process their deliveries in order. A first delivery is never the prime suspect.
      *
      * @param isCancelled whether its consumer was cancelled before. Ending an AMQP 1.0 link cancels it
      */

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the consumers and deliveries of a channel or link that ends, and returns them to their queues. The consumers
- * leave first, so that they do not get the deliveries again. See {@link QueuePort#close}.
+ * Collects the consumers and deliveries of a channel or link that ends. It cancels the consumers first, so that they do
+ * not get the deliveries again, and then returns the deliveries to their queues. See {@link QueuePort#close}.
  */
 public final class HandBack {
     private record Closing(List<Long> consumers, List<Delivery> failed) {}
@@ -23,7 +23,7 @@ public final class HandBack {
     private final Departure departure;
     private final Map<QueuePort, Closing> closings = new LinkedHashMap<>();
 
-    /** The deliveries that return for another reason than {@link Settlement#REQUEUE}, and their queues. */
+    /** The deliveries that go back to their queues with a settlement other than {@link Settlement#REQUEUE}. */
     private final Returns returns = new Returns();
 
     private final Set<QueuePort> returnedTo = new LinkedHashSet<>();

@@ -49,8 +49,8 @@ public final class Heartbeat {
     }
 
     /**
-     * Must be called about once a second. Time in which the socket was not read, or this loop was stalled, does not
-     * count against the client.
+     * Advances the time; must be called about once a second. Time in which the socket was not read, or this loop was
+     * stalled, does not count towards the client's timeout.
      */
     public void tick(long nowMillis, boolean isRead) {
         long lateMillis = Math.max(0, nowMillis - lastTickMillis - MAX_TICK_MILLIS);

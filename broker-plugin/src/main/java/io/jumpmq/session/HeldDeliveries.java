@@ -12,18 +12,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deliveries that a connection has not settled, on all its channels and links. A publish with the id of one of them
- * is a copy, such as a retry, and not a resend. Belongs to the connection's loop.
+ * The deliveries that a connection has not settled, on all its channels and links. If the connection publishes a
+ * message with the id of one of them, that is a deliberate copy, such as a retry, which deduplication must not drop.
+ * Belongs to the connection's loop.
  *
- * <p>The deliveries form a list. Their ids are computed only once the connection publishes to a queue that deduplicates.
+ * <p>The deliveries form a list. Their ids are computed only once the connection publishes to a queue that
+ * deduplicates.
  */
 public final class HeldDeliveries {
-    /** How many deliveries have each id, for each source of ids that a publish has needed. */
+    /**
+     * The number of unsettled deliveries with each message id. There is one map for each {@link IdSource} that a
+     * publish has needed.
+     */
     private final Map<IdSource, Map<MessageId, Integer>> ids = new HashMap<>(0);
 
     private @Nullable Hold newest;
 
-    /** One delivery. */
+    /** The entry for one unsettled delivery. */
     public final class Hold {
         private final MessageHeader header;
         private @Nullable Hold older;

@@ -15,22 +15,25 @@ public final class HeldMemory {
     private final BufferPool.Account input;
     private final BufferPool.Account output;
 
-    /** Partial and uncommitted messages. */
+    /** The bytes of partly received and uncommitted messages. */
     private long contentBytes;
 
-    /** Partial frames. */
+    /** The bytes of partly received frames. */
     private int unreadBytes;
 
     /** The input memory that the connection waits for; 0 if it does not wait. */
     private long wantedBytes;
 
-    /** Granted after a wait and not filled yet. It counts as used, so that one release does not admit all waiting connections. */
+    /**
+     * Input memory that was granted after a wait and is not filled yet. It counts as used, so that freeing a little
+     * memory does not resume all waiting connections.
+     */
     private long reservedBytes;
 
-    /** The input's size at the last {@link #report}. */
+    /** The input memory in use at the last {@link #report}. */
     private long reportedInputBytes;
 
-    /** Deliveries that wait to be written. */
+    /** The bytes of deliveries that wait to be written. */
     private long keptBytes;
 
     private long unwrittenBytes;
@@ -69,7 +72,7 @@ public final class HeldMemory {
             reservedBytes = Math.max(0, reservedBytes - bytes);
         }
         if (bytes > READ_BYTES) {
-            input.hold(inputBytes()); // At once, because other loops may ask while this one allocates.
+            input.hold(inputBytes()); // Counted now, as other loops may ask for memory meanwhile.
         }
     }
 
@@ -138,7 +141,7 @@ public final class HeldMemory {
         return may;
     }
 
-    /** Counts a large write at once, because other connections may ask before the next {@link #report}. */
+    /** Counts a large write at once, because other connections may ask for memory before the next {@link #report}. */
     void willWrite(int bytes) {
         if (bytes > READ_BYTES) {
             output.hold(output.bytes() + bytes);
@@ -147,7 +150,10 @@ public final class HeldMemory {
 
     // Input and output.
 
-    /** Reports the usage. Returns why the connection must be closed, if it has grown beyond a pool's hard limit. */
+    /**
+     * Reports the connection's memory usage to the pools. Returns a reason to close the connection if its usage has
+     * grown while a pool is beyond its hard limit, and otherwise null.
+     */
     @Nullable String report(long newUnwrittenBytes) {
         output.progressed(Math.max(0, unwrittenBytes - newUnwrittenBytes));
         unwrittenBytes = newUnwrittenBytes;

@@ -38,7 +38,10 @@ public final class Login {
         return context.authenticator().offeredTo(context.peer());
     }
 
-    /** The largest frame before a login: the protocol's own limit, unless the frame may carry a token. */
+    /**
+     * The largest frame to accept before the login: the protocol's own limit, or a higher one if the frame may carry an
+     * OAuth 2 token.
+     */
     public static int maxFrameBytes(ConnectionContext context, int usual) {
         return context.authenticator().acceptsTokens() ? usual + Token.MAX_BYTES : usual;
     }

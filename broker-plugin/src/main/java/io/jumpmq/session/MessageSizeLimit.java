@@ -14,7 +14,7 @@ public record MessageSizeLimit(long configuredBytes, long memoryBytes) {
     /**
      * The error text for a message that is too large.
      *
-     * @param size unsigned
+     * @param size the message's size, as an unsigned number
      * @param name what the protocol calls the configured limit
      */
     public String refusal(long size, String name) {

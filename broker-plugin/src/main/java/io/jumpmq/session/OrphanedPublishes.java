@@ -93,7 +93,7 @@ final class OrphanedPublishes implements Publisher.Watcher {
         }
     }
 
-    /** Returns false if an alarm blocks the message. */
+    /** Publishes one message, or returns false if an alarm blocks it. */
     private boolean tryPublish(Orphan orphan) {
         Message message = orphan.message;
         try {

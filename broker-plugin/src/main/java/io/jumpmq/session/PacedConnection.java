@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the protocol's states
  */
 public abstract class PacedConnection<S extends Stage> implements Connection {
-    /** Deliveries wait above this much unwritten output, and decoding stops above this much of it that is not deliveries. */
+    /**
+     * The limit of unwritten output. Above it, further deliveries wait. If the output other than deliveries exceeds it,
+     * decoding stops too.
+     */
     private static final int MAX_UNWRITTEN = 1 << 20;
 
-    /** A client that sends this much in a second sends more than heartbeats. */
+    /** A client that sends this many bytes in a second is sending more than heartbeats. */
     private static final int MIN_SENDING_BYTES = 1 << 10;
 
     private final ConnectionContext context;
@@ -40,7 +43,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     private boolean isPaused;
 
-    /** At most this much of the unwritten output is deliveries, or was written before one. */
+    /**
+     * An upper bound for the unwritten output that consists of deliveries, or precedes one. Those bytes do not stop
+     * decoding.
+     */
     private long deliveryBytes;
 
     /** Whether a delivery has been written that {@link #deliveryBytes} does not include yet. */
@@ -49,13 +55,13 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private long bytesSinceTick;
     private boolean isClientSending;
 
-    /** The smallest delivery that memory was refused for; {@link Integer#MAX_VALUE} if none. */
+    /** The size of the smallest delivery that waits for output memory; {@link Integer#MAX_VALUE} if none waits. */
     private int refusedBytes = Integer.MAX_VALUE;
 
     private boolean isSentAway;
 
-    /** A connection that has received only its protocol header. */
-    @SuppressWarnings("this-escape") // The watch calls back only in a later turn of this loop.
+    /** Creates a connection that has received only its protocol header. */
+    @SuppressWarnings("this-escape") // The memory watch calls back only in a later turn of this loop.
     protected PacedConnection(ConnectionContext context, S state) {
         this.context = context;
         this.state = state;
@@ -76,7 +82,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** Closes the socket once all pending output has been sent. */
     public abstract void close();
 
-    /** The heartbeat timeout has expired. */
+    /** Called when the client's heartbeat timeout has expired. */
     protected abstract void missed();
 
     /** Sends a heartbeat. */
@@ -187,7 +193,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
      * Suspends decoding until another thread's result is ready, and then passes it to {@code then}, unless the
      * connection's state has changed.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // The loop receives the failure too.
+    @SuppressWarnings("FutureReturnValueIgnored") // A failure is passed to the loop too.
     final <T> void await(CompletableFuture<T> result, Consumer<T> then) {
         S waiting = state;
         Receiver<CompletableFuture<T>> proceed = done -> {
@@ -253,7 +259,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         writeWaiting();
     }
 
-    /** Whether a delivery of this size may be written now. If so, the caller writes it. If not, {@link Stage#writeWaiting} follows. */
+    /**
+     * Whether a delivery of this size may be written now. If so, the caller must write it. If not, {@link
+     * Stage#writeWaiting} is called when it is time to try again.
+     */
     public final boolean mayDeliver(int bytes) {
         if (isFull()) {
             return false; // onWritable will follow.
@@ -269,7 +278,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     /** Counts further bytes of a delivery that {@link #mayDeliver} allowed earlier. */
     public final void continuedDelivery(int bytes) {
-        deliveryBytes += bytes + bytes / 8; // The eighth allows for framing.
+        deliveryBytes += bytes + bytes / 8; // An eighth is added for framing.
     }
 
     private void writeWaiting() {
@@ -375,7 +384,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         }
     }
 
-    /** Time in which the broker makes a client wait counts neither as a stall nor against its heartbeat. */
+    /**
+     * Retries, once a second, whatever waits for an alarm or for memory. Time in which the broker makes the client wait
+     * counts neither as a stall nor towards the heartbeat timeout.
+     */
     private void renewWaits(long nowMillis) {
         if (state instanceof Admitted open) {
             open.gate().onTick();

@@ -17,11 +17,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stops a connection's publishing, in any protocol. Belongs to the connection's loop.
+ * Decides whether a connection may publish, in any protocol. Belongs to the connection's loop.
  *
- * <p>Without credit, the socket is not read until a queue grants more. During a resource alarm the socket is read for
- * as long as possible, because the connection's acknowledgements may end the alarm. Its messages are parked here, and
- * published in order afterwards. If the connection ends first, they become {@link OrphanedPublishes}.
+ * <p>When a queue has no flow-control credit left for the connection, the socket is not read until the queue grants
+ * more. During a resource alarm the socket is read for as long as possible, because the connection's acknowledgements
+ * may end the alarm. The messages that arrive meanwhile are <i>parked</i>: held here, and published in order after the
+ * alarm. If the connection ends first, they become {@link OrphanedPublishes}.
  */
 public final class PublishGate {
     private static final long MAX_OVERDRAFT_BYTES = 64 << 10;
@@ -63,23 +64,23 @@ public final class PublishGate {
     private long parkedBytes;
 
     /**
-     * The memory of the undecoded input, counted as parked, while decoding waits for an alarm. The last read is not
-     * counted.
+     * The memory of the undecoded input that is buffered while an alarm stops decoding, without the latest read. It is
+     * charged like parked messages.
      */
     private long readAheadBytes;
 
-    /** Null until the connection has ended. */
+    /** The user and virtual host of the connection once it has ended; null until then. */
     private @Nullable Admission ended;
 
     private @Nullable OrphanedPublishes orphans;
 
-    /** This node's state at the last {@link #readAlarms}. */
+    /** This node's alarm state at the last {@link #readAlarms}. */
     private Congestion node = Congestion.NONE;
 
-    /** The alarm that blocks a message whatever its route is, or empty. */
+    /** The reason for the alarm that blocks every message, whatever its route; empty if there is none. */
     private String generalAlarm = "";
 
-    /** Whether a message has begun during the general alarm, so that the rest of it stays unread. */
+    /** Whether a message began to arrive during the {@link #generalAlarm}. The rest of it then stays unread. */
     private boolean isMidMessage;
 
     /** Whether parking has reached its limit, so that decoding must stop. */
@@ -88,7 +89,11 @@ public final class PublishGate {
     private boolean isBlocked;
     private long creditWaitMillis;
 
-    /** @param onBlocked receives the reason when an alarm blocks the connection, and an empty text when that ends */
+    /**
+     * Creates the gate of one connection.
+     *
+     * @param onBlocked receives the reason when an alarm blocks the connection, and an empty text when that ends
+     */
     PublishGate(PacedConnection<?> connection, AckBarrier barrier, Consumer<String> onBlocked) {
         this.context = connection.context();
         this.memory = context.broker().memory().connections();
@@ -108,8 +113,9 @@ public final class PublishGate {
     }
 
     /**
-     * The connection has ended. Its parked messages become orphans, and so do all that it still decodes. Acknowledgements that wait
-     * for them are given up, because their deliveries might sustain the alarm. May be called more than once.
+     * Called when the connection has ended. Moves its parked messages, and any that it still decodes, to {@link
+     * OrphanedPublishes}. Acknowledgements that wait for those messages are abandoned, because the deliveries that they
+     * hold might prolong the alarm. May be called more than once.
      */
     public void stop(Admission admission) {
         ended = admission;
@@ -135,7 +141,10 @@ public final class PublishGate {
         orphans.add(message.message(), message.channel());
     }
 
-    /** Must be called after {@link #stop}, once the connection's pending catalog changes have been decided. */
+    /**
+     * Starts to publish the {@link OrphanedPublishes}, if there are any. Must be called after {@link #stop}, once the
+     * connection's pending catalog changes have been applied or refused.
+     */
     public void publishOrphans() {
         if (orphans != null) {
             orphans.start();
@@ -168,8 +177,8 @@ public final class PublishGate {
     }
 
     /**
-     * A queue under an alarm grants no credit. That blocks the next message to the queue, but must not block the
-     * acknowledgements before it.
+     * Whether the connection must wait for credit from a queue. A queue under an alarm is ignored although it grants no
+     * credit: the alarm blocks the next message to that queue, but must not block the acknowledgements before it.
      */
     private boolean awaitsCredit() {
         if (!credit.isBlockedExcept(hasAlarm)) {
@@ -214,7 +223,7 @@ public final class PublishGate {
         return !parked.isEmpty() || ended != null || isAlarmFor(queues);
     }
 
-    /** The first frame of a message has arrived. Decoding stops here if an alarm blocks every route. */
+    /** Called when the first frame of a message arrives. Stops decoding if an alarm blocks every route. */
     public void beginPublish() {
         if (!generalAlarm.isEmpty() && ended == null) {
             isMidMessage = true;
@@ -278,7 +287,10 @@ public final class PublishGate {
         }
     }
 
-    /** Called every second, because a new binding can unblock a parked message although no alarm has changed. */
+    /**
+     * Retries the parked messages. Called every second, because a new binding can unblock a message although no alarm
+     * has changed.
+     */
     void onTick() {
         if (isMidMessage || !parked.isEmpty()) {
             retry();
@@ -301,7 +313,7 @@ public final class PublishGate {
 
     private void publishParked() {
         for (Parked next = parked.peek(); next != null; next = parked.peek()) {
-            parked.remove(); // Removed first: a failing publish may stop the gate, which orphans the others.
+            parked.remove(); // Remove it first: a failing publish may call stop(), which takes the rest.
             int bytes = next.message().footprint();
             if (!next.tryPublish()) {
                 parked.addFirst(next);

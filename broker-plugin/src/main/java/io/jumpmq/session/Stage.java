@@ -4,7 +4,8 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol-independent view of a connection's state. Each state holds only the data that is known at that stage.
+ * The protocol-independent view of a connection's state, such as the handshake or the open connection. Each state holds
+ * only the data that is known at that stage.
  */
 public interface Stage {
     /** Whether the connection is not open yet, so that the handshake timeout applies. */
@@ -25,7 +26,7 @@ public interface Stage {
     /** Writes the output that was waiting for the client to read. */
     default void writeWaiting() {}
 
-    /** Must be called about once a second. */
+    /** Checks the timeouts of this state. Must be called about once a second. */
     default void onTick(long nowMillis) {}
 
     /** See {@link Connection#onLastBytes}. */

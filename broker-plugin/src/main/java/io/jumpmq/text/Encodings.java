@@ -20,7 +20,10 @@ final class Encodings {
     /** The byte order mark as a character. */
     static final String MARK = "\uFEFF";
 
-    /** UTF-32 comes first: its little-endian mark begins like that of UTF-16. */
+    /**
+     * The recognised encodings. UTF-32 comes before UTF-16, because its little-endian byte order mark begins like that
+     * of UTF-16.
+     */
     private static final List<Charset> KNOWN =
             List.of(Charset.forName("UTF-32LE"), Charset.forName("UTF-32BE"), UTF_16LE, UTF_16BE, UTF_8);
 
@@ -45,7 +48,10 @@ final class Encodings {
         return in;
     }
 
-    /** Stops at a short first line, so that a terminal or a pipe is not asked for bytes that may never come. */
+    /**
+     * Reads the first bytes of the input. It stops after a short first line, so that it does not wait for bytes that a
+     * terminal or a pipe may never send.
+     */
     private static byte[] head(InputStream in) throws IOException {
         byte[] head = new byte[HEAD_BYTES];
         int length = 0;
@@ -64,7 +70,10 @@ final class Encodings {
         return Arrays.copyOf(head, length);
     }
 
-    /** Without a mark, UTF-16 and UTF-32 show in the zero bytes around the ASCII characters that a file begins with. */
+    /**
+     * Whether the first bytes are ASCII text in this encoding. This detects UTF-16 and UTF-32 without a byte order
+     * mark, by their zero bytes.
+     */
     private static boolean isAscii(byte[] head, Charset charset) {
         return head.length == HEAD_BYTES && new String(head, charset).matches("[\\p{Print}\\s]+");
     }

@@ -11,7 +11,7 @@ public final class SocketErrors {
 
     private SocketErrors() {}
 
-    /** The cause, such as "connection reset by peer". */
+    /** Returns the cause in plain words, such as "connection reset by peer". */
     public static String reason(Throwable failure) {
         String message = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
         Matcher matcher = NATIVE.matcher(message);

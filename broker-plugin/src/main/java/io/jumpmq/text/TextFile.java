@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * ends. Bytes that are not UTF-8 are never guessed at: the caller decides whether they matter where they are.
  */
 public final class TextFile {
-    /** The limit for files that people write by hand, and for bundles of certificates. */
+    /** The size limit for files that people write by hand, and for bundles of certificates. */
     public static final int MAX_BYTES = 16 << 20;
 
     /** Ctrl-Z, which DOS tools and {@code copy} append. */

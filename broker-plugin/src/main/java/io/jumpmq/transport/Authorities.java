@@ -146,7 +146,7 @@ final class Authorities {
                         + " intermediate certificates, but the depth setting allows " + depth + ": raise it");
     }
 
-    /** A node's own chain, followed by the listed intermediates that a peer needs to reach the root. */
+    /** Returns a node's own chain, extended by the listed intermediates that a peer needs to reach the root. */
     List<X509Certificate> complete(List<X509Certificate> own, Instant now) {
         Stream<X509Certificate> missing = pathFrom(own.get(own.size() - 1), listed, now).stream()
                 .skip(1)
@@ -154,7 +154,10 @@ final class Authorities {
         return Stream.concat(own.stream(), missing).toList();
     }
 
-    /** A certificate and its issuers, as far as they are known. Valid issuers are preferred, and then roots. */
+    /**
+     * Builds the path from a certificate through its issuers, as far as they are known. Among several issuers, it
+     * prefers valid ones, and then roots.
+     */
     private List<X509Certificate> pathFrom(X509Certificate first, List<X509Certificate> known, Instant now) {
         List<X509Certificate> path = new ArrayList<>();
         for (Optional<X509Certificate> next = Optional.of(first); next.isPresent(); ) {

@@ -23,7 +23,7 @@ import javax.net.ssl.SSLParameters;
  * class loads the native library.
  */
 final class BoringSsl {
-    /** BoringSSL always offers these. */
+    /** The TLS 1.3 cipher suites, all of which BoringSSL always offers. */
     private static final List<String> TLS_13_SUITES =
             List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 

@@ -54,7 +54,7 @@ public final class CertificateWatch implements AutoCloseable {
     private static final class Watched {
         private final Tls tls;
 
-        /** The files at the previous poll; empty if one was unreadable. */
+        /** The contents of the files at the previous poll; empty if one was unreadable. */
         private List<PemFile> seen;
 
         /** The files that were last loaded or rejected. */
@@ -66,7 +66,10 @@ public final class CertificateWatch implements AutoCloseable {
             this.tried = seen;
         }
 
-        /** Waits until two polls agree: a renewal writes the key and the certificate one after the other. */
+        /**
+         * Reloads changed files once two polls in a row have read the same content, because a renewal writes the key
+         * and the certificate one after the other.
+         */
         void poll() {
             List<PemFile> before = seen;
             try {

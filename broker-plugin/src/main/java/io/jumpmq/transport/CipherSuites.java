@@ -84,7 +84,7 @@ public record CipherSuites(List<String> versions, List<String> ciphers) {
         }
     }
 
-    /** The name of a TLS 1.3 suite has no key exchange part. */
+    /** The TLS version to which a cipher suite belongs. The name of a TLS 1.3 suite has no key exchange part. */
     private static String protocol(String suite) {
         return suite.contains("_WITH_") ? TLS_12 : TLS_13;
     }

@@ -36,7 +36,10 @@ final class ClientHelloReader extends SslClientHelloHandler<Boolean> {
         return ctx.executor().newSucceededFuture(hello != null && offersTls13(hello.slice()));
     }
 
-    /** False for a malformed hello, which the TLS handler then refuses. */
+    /**
+     * Whether the hello lists a TLS 1.3 cipher suite. Returns false for a malformed hello, which the TLS handler then
+     * refuses.
+     */
     private static boolean offersTls13(ByteBuf hello) {
         if (hello.capacity() <= SESSION_ID_AT) {
             return false;

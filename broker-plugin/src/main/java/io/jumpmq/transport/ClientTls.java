@@ -29,7 +29,10 @@ public final class ClientTls {
         return context(verifies, authorities, depth, null);
     }
 
-    /** The same with the default depth. It has a client certificate if both its PEM file and that of its key are given. */
+    /**
+     * Creates a context with the default chain depth. It presents a client certificate if both {@code certificate} and
+     * {@code key} name a PEM file.
+     */
     public static SSLContext context(
             boolean verifies, @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key)
             throws FileSystemException {

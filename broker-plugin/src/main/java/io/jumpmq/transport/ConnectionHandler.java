@@ -79,7 +79,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
 
     private String farewell = "client unexpectedly closed TCP connection";
 
-    // Written on the loop. Read by any thread that closes all connections of a user or of a virtual host.
+    // The connection's user and virtual host. They are written on the loop, and read by any thread that closes all
+    // connections of a user or of a virtual host.
     private volatile @Nullable String user;
     private volatile @Nullable String vhost;
     /** The bytes written to the socket in the current turn of the loop. */
@@ -215,7 +216,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         readOn(connection);
     }
 
-    /** The first bytes choose the protocol, and so replace the connection. */
+    /**
+     * Passes bytes to the current connection. The field is read on each call, because the protocol header replaces the
+     * connection with that of the chosen protocol.
+     */
     private void offer(ByteBuf in) {
         if (connection != null) {
             connection.onBytes(in);
@@ -248,7 +252,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** A client's close_notify ends its input, whether or not the TCP stream ends too. */
+    /** Closes the socket when the client sends a TLS close_notify, whether or not the TCP stream ends too. */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof SslCloseCompletionEvent closed && closed.isSuccess() && lingering == null) {
@@ -294,7 +298,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Netty's own text for plain input to a TLS port quotes that input, which may hold a password. */
+    /**
+     * Describes a socket error for the log. It replaces Netty's text for plain input to a TLS port, which quotes that
+     * input and so might reveal a password.
+     */
     private static String reason(Throwable cause) {
         if (cause instanceof NotSslRecordException || cause.getCause() instanceof NotSslRecordException) {
             return "the client sent plain data to a TLS port";
@@ -324,7 +331,10 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
                 counters.writes()));
     }
 
-    /** Goes through the loop's mailbox, so that no later cancel of a consumer overtakes the close. */
+    /**
+     * Closes the connection from any thread. The request goes through the loop's mailbox, so that a later cancellation
+     * of a consumer cannot overtake it.
+     */
     @Override
     public void shutDown(String reason) {
         loop.submit(this::runInTurn, (Runnable) () -> onShutDown(reason));

@@ -56,6 +56,8 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
+     * Creates the loops with a given rule for sharing a thread.
+     *
      * @param sharing creates the {@link HostLoop}'s rule for sharing a thread, given a supplier of the CPU time of all
      *     loop threads
      */

@@ -22,8 +22,8 @@ class FairLoop extends SingleThreadIoEventLoop {
     }
 
     /**
-     * Netty calls this between two polls. The timeout is ignored, because it allows the long batch that this class
-     * avoids.
+     * Runs one batch of tasks; Netty calls this between two polls. The timeout is ignored, because it allows the long
+     * batch that this class avoids.
      */
     @Override
     protected final boolean runAllTasks(long timeoutNanos) {
@@ -39,13 +39,16 @@ class FairLoop extends SingleThreadIoEventLoop {
         roundEnds.add(task);
     }
 
-    /** A poll must not block while output waits for the end of the round. */
+    /**
+     * Also counts the tasks that wait for the end of the {@link Round}, so that a poll does not block while output is
+     * pending.
+     */
     @Override
     protected final boolean hasTasks() {
         return super.hasTasks() || !roundEnds.isEmpty();
     }
 
-    /** Whether the round includes the next poll. */
+    /** Whether the current {@link Round} includes the next poll. */
     boolean continuesRound() {
         return false;
     }

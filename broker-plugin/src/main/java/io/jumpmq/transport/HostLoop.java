@@ -10,7 +10,10 @@ import java.util.function.LongPredicate;
  * from one loop to another wakes no thread. See {@code docs/decisions/0002-event-loops.md}.
  */
 final class HostLoop extends SocketLoop {
-    /** Enough hops to reach a queue and a consumer, and to carry their answers back, before the next poll. */
+    /**
+     * How many times messages pass between the loops before the next poll: enough to reach a queue and a consumer, and
+     * to carry their answers back.
+     */
     private static final int MAX_HOPS = 4;
 
     private final LongPredicate isShared;
@@ -20,8 +23,10 @@ final class HostLoop extends SocketLoop {
     private volatile boolean isInviting;
 
     /**
+     * Creates the first loop.
+     *
      * @param isShared decides, given {@link System#nanoTime}, whether the loops share a thread; this loop calls it in
-     *     each round
+     *     each {@link Round}
      */
     HostLoop(Parts parts, LongPredicate isShared) {
         super(parts);

@@ -107,7 +107,7 @@ final class LoopSockets implements IoHandler {
         return registration;
     }
 
-    /** Thread-safe. */
+    /** Wakes the selector that polls these sockets. Thread-safe. */
     @Override
     public void wakeup() {
         watcher.selector.wakeup();
@@ -150,7 +150,7 @@ final class LoopSockets implements IoHandler {
         }
 
         @Override
-        @SuppressWarnings("TypeParameterUnusedInFormals") // Netty's signature.
+        @SuppressWarnings("TypeParameterUnusedInFormals") // Netty declares this signature.
         public <T> T attachment() {
             return current.attachment();
         }

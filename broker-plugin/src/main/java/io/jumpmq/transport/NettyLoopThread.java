@@ -53,7 +53,10 @@ final class NettyLoopThread implements LoopThread {
         }
     }
 
-    /** During a shutdown, the store still sends notifications to loops that have already stopped. */
+    /**
+     * Rethrows a rejection unless the loop is shutting down. During a shutdown, the store still sends notifications to
+     * loops that have already stopped.
+     */
     private void ignoreIfStopped(RejectedExecutionException rejection) {
         if (!eventLoop.isShuttingDown()) {
             throw rejection;

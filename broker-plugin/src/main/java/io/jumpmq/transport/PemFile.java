@@ -110,7 +110,7 @@ record PemFile(Path path, String text) {
         }
     }
 
-    /** Leaves the text out: it may be a private key. */
+    /** Omits the file's text, which may be a private key. */
     @Override
     public String toString() {
         return path.toString();

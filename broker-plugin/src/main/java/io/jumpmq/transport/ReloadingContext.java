@@ -14,9 +14,9 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * A context that creates each engine from the current certificates. Listeners and links keep it for their lifetime. A
- * reload replaces the whole context behind it, with its session cache, so a peer cannot resume a session that the old
- * CA had verified.
+ * An SSL context that creates each engine from the current certificates. Listeners and links keep it for their
+ * lifetime. A reload replaces the underlying context and its session cache, so a peer cannot resume a session that was
+ * verified against the old CA.
  */
 final class ReloadingContext extends SSLContext {
     ReloadingContext(Supplier<SSLContext> current, SSLParameters parameters) {

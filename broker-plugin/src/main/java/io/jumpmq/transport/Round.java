@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 final class Round {
     static final int MAX_POLLS = 4;
 
-    /** The longest round. Polls that take this long already produce a full batch. */
+    /** The longest duration of a round. Polls that take this long already produce a full batch. */
     static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private int polls;

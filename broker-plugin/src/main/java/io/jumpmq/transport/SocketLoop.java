@@ -13,7 +13,7 @@ class SocketLoop extends FairLoop {
 
     private final Ticks ticks = new Ticks(this);
 
-    /** 0 until its thread has started. */
+    /** The id of this loop's own thread; 0 until that thread has started. */
     private volatile long threadId;
 
     /**

@@ -44,7 +44,10 @@ record SocketPeer(Channel channel) implements Peer {
         return source().getAddress();
     }
 
-    /** A loopback address in a PROXY header does not count as local if the proxy runs on another machine. */
+    /**
+     * Whether the client runs on this machine. A loopback address in a PROXY header does not count if the proxy runs on
+     * another machine.
+     */
     @Override
     public boolean isLocal() {
         return address().isLoopbackAddress()

@@ -31,7 +31,10 @@ final class ThreadSharing {
         this.since = nowNanos;
     }
 
-    /** Call this in each round. */
+    /**
+     * Returns whether the loops should share a thread, and measures the load again when that is due. Call it in each
+     * {@link Round}.
+     */
     boolean isShared(long nowNanos) {
         long passed = nowNanos - since;
         if (passed >= (isShared ? SPREAD_AFTER_NANOS : SHARE_AFTER_NANOS)) {

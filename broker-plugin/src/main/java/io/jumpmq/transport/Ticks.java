@@ -44,7 +44,7 @@ final class Ticks {
         private final List<Runnable> members = new ArrayList<>(GROUP_SIZE);
         private final Future<?> timer = loop.scheduleAtFixedRate(this::tick, 1, 1, TimeUnit.SECONDS);
 
-        /** Iterates backwards, so that a tick may remove itself. */
+        /** Runs all ticks of the group. It iterates backwards, so that a tick may remove itself. */
         private void tick() {
             for (int i = members.size() - 1; i >= 0; i--) {
                 members.get(i).run();

@@ -107,7 +107,7 @@ public final class Tls {
         return files;
     }
 
-    /** The files are in the order of {@link TlsSettings#files}. */
+    /** Parses the files, which must be in the order of {@link TlsSettings#files}. */
     private Loaded parse(List<PemFile> files) throws FileSystemException {
         Chain own = chain(files.get(0));
         Chain authorities = settings.authorities() == null ? null : chain(files.get(2));

@@ -24,7 +24,7 @@ final class TlsAcceptor implements AutoCloseable {
     private final Tls tls;
     private PrivateKeyEntry identity;
 
-    /** Created from {@link #identity}; null if connections use Java's TLS. */
+    /** The BoringSSL context for {@link #identity}; null if connections use Java's TLS. */
     private @Nullable SslContext boringSsl;
 
     private String provider = "";
@@ -55,7 +55,10 @@ final class TlsAcceptor implements AutoCloseable {
         channel.pipeline().addLast(new ClientHelloReader(this::handlers));
     }
 
-    /** Uses the latest certificate. BoringSSL lacks some of the ciphers that an older client may need. */
+    /**
+     * Creates the TLS handlers for one client, with the latest certificate. A client without TLS 1.3 gets Java's TLS,
+     * because BoringSSL lacks some ciphers that it may need.
+     */
     private synchronized List<ChannelHandler> handlers(ChannelHandlerContext ctx, boolean offersTls13) {
         PrivateKeyEntry latest = tls.identity();
         if (latest != identity) {
@@ -71,13 +74,16 @@ final class TlsAcceptor implements AutoCloseable {
         return List.of(withoutTimeout(new SslHandler(engine)), new RecordBatcher());
     }
 
-    /** The connection applies {@code handshake_timeout} to TLS and AMQP together, and logs it. */
+    /**
+     * Disables the handler's own handshake timeout. The connection applies {@code handshake_timeout} to TLS and AMQP
+     * together, and logs when it expires.
+     */
     private static SslHandler withoutTimeout(SslHandler handler) {
         handler.setHandshakeTimeoutMillis(0);
         return handler;
     }
 
-    /** Open connections are not affected. */
+    /** Releases the BoringSSL context. Open connections are not affected. */
     @Override
     public synchronized void close() {
         ReferenceCountUtil.release(boringSsl);

@@ -26,7 +26,7 @@ public record TlsSettings(
         CipherSuites suites,
         int depth,
         boolean partialChain) {
-    /** As in RabbitMQ. */
+    /** The default limit of intermediate certificates, as in RabbitMQ. */
     static final int DEFAULT_DEPTH = 10;
 
     /** Creates settings that trust the listed authorities without their root CA, as Java usually does. */

@@ -15,7 +15,7 @@ final class UnreadBytes {
 
     private @Nullable ByteBuf first;
 
-    /** Follows {@link #first}. */
+    /** The bytes that follow those of {@link #first}; null if there are none. */
     private @Nullable ByteBuf second;
 
     /** Appends a read, and releases it later. */

@@ -1,6 +1,6 @@
 package io.jumpmq.value;
 
-/** A limit that an operator has configured is reached. */
+/** Thrown when a limit that an operator has configured is reached. */
 public final class LimitException extends AmqpException {
     private static final long serialVersionUID = 1L;
 

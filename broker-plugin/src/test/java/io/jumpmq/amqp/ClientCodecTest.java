@@ -51,7 +51,7 @@ class ClientCodecTest {
 
     @ParameterizedTest
     @MethodSource("methods")
-    void aMethodMeansTheSameToBoth(Class<?> type) throws Exception {
+    void bothCodecsAgreeOnEveryMethod(Class<?> type) throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < 200; round++) {
             Method ours = any(type, random);
@@ -85,7 +85,7 @@ class ClientCodecTest {
     }
 
     @Test
-    void everySubsetOfPropertiesMeansTheSameToBoth() throws Exception {
+    void bothCodecsAgreeOnEverySubsetOfProperties() throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int subset = 0; subset < 1 << 14; subset++) {
             MessageProperties ours = properties(subset, random);
@@ -141,7 +141,7 @@ class ClientCodecTest {
     }
 
     @Test
-    void tablesOfEveryTypeMeanTheSameToBoth() throws IOException {
+    void bothCodecsAgreeOnTablesWithEveryValueType() throws IOException {
         for (long seed = SEED; seed < SEED + 5_000; seed++) {
             RandomTable table = new RandomTable(new SplittableRandom(seed));
             byte[] encoded = table.encoded();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class MethodBytesTest {
     @Test
-    void everyMethodKeepsItsBytesAndDecodingErrors() throws Exception {
+    void everyMethodIsEncodedAndDecodedAsInTheLastRelease() throws Exception {
         WireSamples samples = new WireSamples();
         for (Class<?> type : Method.class.getPermittedSubclasses()) {
             Constructor<?> constructor = type.getDeclaredConstructors()[0];
@@ -22,7 +22,10 @@ class MethodBytesTest {
         samples.assertAsReleased("amqp-methods.txt");
     }
 
-    /** Adds a method whose arguments all differ. Of its flags, only the one at index {@code flag} is set. */
+    /**
+     * Adds a sample of one method, with a different value for each argument. The boolean argument at index {@code flag}
+     * is true, and the others are false.
+     */
     private static void add(WireSamples samples, Constructor<?> constructor, int flag) throws Exception {
         Object[] values = new Object[constructor.getParameterCount()];
         for (int i = 0; i < values.length; i++) {

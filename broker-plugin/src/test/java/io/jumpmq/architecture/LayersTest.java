@@ -24,7 +24,7 @@ class LayersTest {
             .importPackages("io.jumpmq");
 
     @Test
-    void dependenciesPointDown() {
+    void eachLayerDependsOnlyOnLowerLayers() {
         layeredArchitecture()
                 .consideringOnlyDependenciesInAnyPackage("io.jumpmq..")
                 .ensureAllClassesAreContainedInArchitecture()

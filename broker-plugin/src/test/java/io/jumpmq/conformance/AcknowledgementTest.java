@@ -19,7 +19,9 @@ class AcknowledgementTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
 
-    /** Another channel that holds these messages of the queue, with the delivery tags 1, 2, 3, … */
+    /**
+     * Opens another channel that holds these messages of the queue unacknowledged, with the delivery tags 1, 2, 3, …
+     */
     private Channel holding(String queue, String... bodies) throws Exception {
         broker.publish(queue, bodies);
         Channel channel = broker.anotherChannel();
@@ -67,7 +69,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void anUnacknowledgedMessageReturnsToItsPlace() throws Exception {
+    void anUnacknowledgedMessageIsRequeuedAtItsOriginalPosition() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2");
         broker.publish(queue, "3");
@@ -82,7 +84,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void requeuedMessagesComeBackToTheirPlacesWhateverTheOrder() throws Exception {
+    void messagesRequeuedInAnyOrderReturnToTheirOriginalPositions() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2", "3", "4", "5");
         broker.publish(queue, "6");
@@ -115,7 +117,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void tagZeroAndMultipleMeansAll() throws Exception {
+    void tagZeroWithMultipleSettlesAllDeliveries() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2");
         channel.basicNack(0, true, true);
@@ -125,7 +127,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void tagZeroAndMultipleIsFineWhenNothingIsHeld() throws Exception {
+    void tagZeroWithMultipleIsAcceptedWhenNothingIsUnacknowledged() throws Exception {
         Channel channel = broker.channel();
         channel.basicAck(0, true);
         channel.basicNack(0, true, true);
@@ -162,7 +164,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void tagZeroAloneIsUnknown() throws Exception {
+    void tagZeroWithoutMultipleIsAnUnknownTag() throws Exception {
         Channel channel = holding(broker.queue(), "1");
         assertThat(BrokerUnderTest.reply(channel, c -> c.basicAck(0, false))).isEqualTo(UNKNOWN_TAG + "0");
         assertThat(broker.reply(c -> c.basicReject(0, true))).isEqualTo(UNKNOWN_TAG + "0");
@@ -176,14 +178,14 @@ class AcknowledgementTest {
     }
 
     @Test
-    void aTagThatWasSettledIsUnknownToMultipleToo() throws Exception {
+    void aMultipleAckOfASettledTagIsRefused() throws Exception {
         Channel channel = holding(broker.queue(), "1", "2", "3");
         channel.basicAck(2, false);
         assertThat(BrokerUnderTest.reply(channel, c -> c.basicAck(2, true))).isEqualTo(UNKNOWN_TAG + "2");
     }
 
     @Test
-    void aTagBeyondTheLastIsUnknownToMultipleToo() throws Exception {
+    void aMultipleAckBeyondTheLastTagIsRefused() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2");
         assertThat(BrokerUnderTest.reply(channel, c -> c.basicAck(3, true))).isEqualTo(UNKNOWN_TAG + "3");
@@ -200,7 +202,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void recoveringRequeuesAll() throws Exception {
+    void recoverRequeuesAllUnacknowledgedMessages() throws Exception {
         String queue = broker.queue();
         Channel channel = holding(queue, "1", "2");
         channel.basicRecover(true);

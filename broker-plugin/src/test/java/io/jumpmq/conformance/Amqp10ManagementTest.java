@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** RabbitMQ's own client of AMQP 1.0, which declares and binds by way of the management node. */
+/** Tests RabbitMQ's own AMQP 1.0 client, which declares and binds through the management node. */
 class Amqp10ManagementTest {
     @RegisterExtension
     final BrokerUnderTest broker = new BrokerUnderTest();
@@ -42,7 +42,7 @@ class Amqp10ManagementTest {
 
     @Test
     @JumpMqOnly("in RabbitMQ the first binding of a queue keeps its weight")
-    void aRingIsDeclaredAndBoundAndSendsEachKeyWhereTheOtherProtocolDoes() throws Exception {
+    void aRingDeclaredOverAmqp10RoutesEachKeyAlikeInBothProtocols() throws Exception {
         String ring = broker.newExchangeName();
         management.exchange(ring).type("x-consistent-hash").declare();
         List<String> queues = List.of(queue(), queue(), queue());
@@ -101,7 +101,7 @@ class Amqp10ManagementTest {
 
     @Test
     @JumpMqOnly("RabbitMQ refuses the queue type elastic")
-    void theTypeElasticIsReportedAsQuorumWhichTheClientKnows() throws Exception {
+    void anElasticQueueIsReportedToTheClientAsAQuorumQueue() throws Exception {
         String name = broker.newQueueName();
         Management.QueueInfo declared =
                 management.queue(name).argument("x-queue-type", "elastic").declare();

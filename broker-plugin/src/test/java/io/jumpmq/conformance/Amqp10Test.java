@@ -178,7 +178,7 @@ class Amqp10Test {
     }
 
     @Test
-    void aSettledMessageIsPublishedWithoutAnAnswer() throws Exception {
+    void aPresettledMessageReachesItsQueue() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         Sender sender =
                 connection.openSender("/queues/" + queue, new SenderOptions().deliveryMode(DeliveryMode.AT_MOST_ONCE));
@@ -201,7 +201,7 @@ class Amqp10Test {
     }
 
     @Test
-    void eachOutcomeMeansWhatItMeansInRabbitMq() throws Exception {
+    void eachDeliveryOutcomeHasTheSameEffectAsInRabbitMq() throws Exception {
         String dead = broker.sharedQueue(Map.of());
         String queue = broker.sharedQueue(Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead));
         accepted(sender("/queues/" + queue), "accepted", "rejected", "undeliverable", "released", "failed");
@@ -240,7 +240,7 @@ class Amqp10Test {
 
     @Test
     @JumpMqOnly("RabbitMQ answers amqp:internal-error")
-    void anExclusiveConsumerHasItsQueueForItselfInBothProtocols() throws Exception {
+    void anExclusiveConsumerExcludesConsumersOfBothProtocols() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         broker.channel().basicConsume(queue, true, "alone", false, true, null, new Inbox(broker.channel()));
         expectRefused("amqp:resource-locked", "in exclusive use", () -> receiver(queue, 1));
@@ -355,7 +355,7 @@ class Amqp10Test {
 
     @Test
     @JumpMqOnly("RabbitMQ does not limit routing keys in AMQP 1.0")
-    void aRoutingKeyHasUpTo255Bytes() throws Exception {
+    void aRoutingKeyIsLimitedTo255Bytes() throws Exception {
         String exchange = broker.exchange("fanout");
         String queue = broker.bound(exchange, "");
         accepted(sender("/exchanges/" + exchange + "/" + "k".repeat(255)), "long");
@@ -368,7 +368,7 @@ class Amqp10Test {
     }
 
     @Test
-    void addressesOfRabbitMq3DeclareWhatTheyName() throws Exception {
+    void rabbitMq3AddressesDeclareTheirQueuesAndBindingsImplicitly() throws Exception {
         String queue = broker.newQueueName();
         accepted(sender("/queue/" + queue), "one");
         accepted(sender(queue), "two");

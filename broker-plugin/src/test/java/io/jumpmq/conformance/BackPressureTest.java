@@ -86,7 +86,7 @@ class BackPressureTest {
                 .port(0)
                 .dataDirectory(data)
                 .messageMemory(LIMIT_BYTES)
-                .connectionMemory(16L * LIMIT_BYTES) // The consumers' reserve then holds a batch with its bodies.
+                .connectionMemory(16L * LIMIT_BYTES) // So that a batch of deliveries fits in memory with its bodies.
                 .start()) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setUri(broker.uri());

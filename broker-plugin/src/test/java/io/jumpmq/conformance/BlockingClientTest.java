@@ -56,7 +56,7 @@ class BlockingClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void messagesSentDuringAnAlarmOutliveTheSocket(boolean isReset) throws Exception {
+    void messagesSentDuringAnAlarmArePublishedAlthoughTheSocketHasClosed(boolean isReset) throws Exception {
         try (JumpMq broker = JumpMq.builder()
                         .host("127.0.0.1")
                         .port(0)
@@ -91,7 +91,7 @@ class BlockingClientTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aBlockedPublisherIsReadBeyondWhatTheSocketsHold() throws Exception {
+    void aBlockedPublisherCanSendMoreThanTheSocketBuffersHold() throws Exception {
         int messages = 2_000;
         try (JumpMq broker = JumpMq.builder()
                         .host("127.0.0.1")

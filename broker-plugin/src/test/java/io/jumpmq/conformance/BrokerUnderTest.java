@@ -59,7 +59,10 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     private final List<String> exchanges = new ArrayList<>();
     private @Nullable Channel channel;
 
-    /** Connections to the other nodes of a cluster, which take turns at leading a test's queues. */
+    /**
+     * Connections to the other nodes of a cluster. A test's queues are declared on each in turn, so that those nodes
+     * lead them.
+     */
     private final List<Connection> elsewhere = new ArrayList<>();
 
     private int turn;
@@ -173,7 +176,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return queue(Map.of());
     }
 
-    /** As {@link #queue()}. */
+    /** Like {@link #queue()}, with arguments. */
     String queue(Map<String, Object> arguments) throws IOException {
         return TestedBroker.isCluster() ? sharedQueue(arguments) : ownQueue(arguments);
     }
@@ -183,7 +186,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return ownQueue(Map.of());
     }
 
-    /** As {@link #ownQueue()}. */
+    /** Like {@link #ownQueue()}, with arguments. */
     String ownQueue(Map<String, Object> arguments) throws IOException {
         return channel()
                 .queueDeclare(unique("q"), false, true, false, arguments)
@@ -263,12 +266,12 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return new String(body, UTF_8);
     }
 
-    /** The next message of the queue, which must come; it is acknowledged. */
+    /** Waits for the queue's next message, acknowledges it, and returns it. */
     GetResponse next(String queue) {
         return next(channel(), queue, true);
     }
 
-    /** The next message of the queue, which must come. */
+    /** Waits for the queue's next message, and returns it. */
     static GetResponse next(Channel channel, String queue, boolean acknowledged) {
         return await().until(() -> channel.basicGet(queue, acknowledged), Objects::nonNull);
     }
@@ -278,7 +281,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return next(channel, queue, false).getEnvelope().getDeliveryTag();
     }
 
-    /** The bodies of the messages that are there now. */
+    /** Takes the messages that are in the queue now, and returns their bodies. */
     List<String> drain(String queue) throws IOException {
         List<String> bodies = new ArrayList<>();
         GetResponse response = channel().basicGet(queue, true);
@@ -289,7 +292,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         return bodies;
     }
 
-    /** The bodies of the next messages, which must come. */
+    /** Waits for this many messages, takes them, and returns their bodies. */
     List<String> drain(String queue, int count) {
         List<String> bodies = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -331,12 +334,15 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         void on(Channel channel) throws Exception;
     }
 
-    /** Scope, code and text with which the broker answers a mistake on a new channel of the first connection. */
+    /**
+     * Makes an invalid request on a new channel of the first connection, and returns the scope, code and text of the
+     * broker's error.
+     */
     String reply(Mistake mistake) throws Exception {
         return reply(anotherChannel(), mistake);
     }
 
-    /** Scope, code and text with which the broker answers a mistake. */
+    /** Makes an invalid request on this channel, and returns the scope, code and text of the broker's error. */
     static String reply(Channel channel, Mistake mistake) throws Exception {
         CompletableFuture<String> reply = new CompletableFuture<>();
         channel.addShutdownListener(signal -> reply.complete(describe(signal)));
@@ -363,7 +369,7 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
         void run() throws Exception;
     }
 
-    /** Code and text with which the broker answered a mistake. */
+    /** Runs an action that must fail, and returns the scope, code and text of the broker's error. */
     static String replyTo(Action mistake) {
         try {
             mistake.run();

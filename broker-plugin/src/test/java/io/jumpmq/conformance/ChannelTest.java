@@ -26,7 +26,7 @@ class ChannelTest {
     final BrokerUnderTest broker = new BrokerUnderTest();
 
     @Test
-    void aNumberIsUsedAgainAfterTheChannelWasClosed() throws Exception {
+    void aChannelNumberCanBeReusedAfterItsChannelWasClosed() throws Exception {
         Connection connection = broker.channel().getConnection();
         for (int i = 0; i < 50; i++) {
             Channel channel = connection.createChannel(77);
@@ -36,7 +36,7 @@ class ChannelTest {
     }
 
     @Test
-    void aNumberIsUsedAgainAfterTheChannelFailed() throws Exception {
+    void aChannelNumberCanBeReusedAfterItsChannelFailed() throws Exception {
         Connection connection = broker.channel().getConnection();
         for (int i = 0; i < 20; i++) {
             Channel channel = connection.createChannel(77);

@@ -73,7 +73,7 @@ class ConfirmTest {
     }
 
     @Test
-    void selectingAgainChangesNothing() throws Exception {
+    void aSecondConfirmSelectChangesNothing() throws Exception {
         Channel channel = broker.channel();
         String queue = broker.queue();
         channel.confirmSelect();
@@ -87,7 +87,7 @@ class ConfirmTest {
     }
 
     @Test
-    void aMandatoryMessageComesBackBeforeItsConfirm() throws Exception {
+    void anUnroutableMandatoryMessageIsReturnedBeforeItsConfirm() throws Exception {
         Channel channel = broker.channel();
         channel.confirmSelect();
         List<String> events = eventsOf(channel);
@@ -98,7 +98,7 @@ class ConfirmTest {
     }
 
     @Test
-    void onlyMandatoryMessagesComeBack() throws Exception {
+    void onlyMandatoryMessagesAreReturned() throws Exception {
         Channel channel = broker.channel();
         channel.confirmSelect();
         List<String> events = eventsOf(channel);
@@ -111,7 +111,7 @@ class ConfirmTest {
     }
 
     @Test
-    void oneConfirmCoversAllQueues() throws Exception {
+    void aMessageRoutedToSeveralQueuesGetsOneConfirm() throws Exception {
         String exchange = broker.exchange("fanout");
         List<String> queues = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
@@ -176,7 +176,7 @@ class ConfirmTest {
     }
 
     @Test
-    void messagesThatPushOthersOutAreConfirmed() throws Exception {
+    void messagesThatMakeAFullQueueDropItsHeadAreConfirmed() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 1));
         broker.channel().confirmSelect();
         broker.publish(queue, "1", "2", "3");

@@ -59,7 +59,7 @@ class ConnectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"product", "version", "platform", "copyright", "information"})
-    void theServerIntroducesItself(String property) {
+    void theServerPropertiesIdentifyTheBroker(String property) {
         Object value = broker.channel().getConnection().getServerProperties().get(property);
         assertThat(value).isInstanceOf(LongString.class);
         assertThat(value.toString()).isNotEmpty();
@@ -78,7 +78,7 @@ class ConnectionTest {
     }
 
     @Test
-    void theProposedLimitsAreTheUsualOnes() throws Exception {
+    void theProposedFrameMaxChannelMaxAndHeartbeatAreRabbitMqsDefaults() throws Exception {
         AMQConnection connection = (AMQConnection) broker.connect();
         assertThat(connection.getFrameMax()).isEqualTo(131_072);
         assertThat(connection.getChannelMax()).isEqualTo(2047);
@@ -98,7 +98,7 @@ class ConnectionTest {
     }
 
     @Test
-    void bodiesAreCutToTheAgreedFrameSize() throws Exception {
+    void bodiesAreSplitIntoFramesOfTheNegotiatedSize() throws Exception {
         ConnectionFactory factory = factory();
         factory.setRequestedFrameMax(TestedBroker.smallestFrameMax());
         Connection connection = broker.connect(factory);
@@ -208,7 +208,7 @@ class ConnectionTest {
     }
 
     @Test
-    void clientPropertiesOfAllTypesAreTaken() throws Exception {
+    void clientPropertiesOfAllTypesAreAccepted() throws Exception {
         ConnectionFactory factory = factory();
         factory.getClientProperties().put("number", 42);
         factory.getClientProperties().put("list", List.of("a", 1L));
@@ -229,7 +229,8 @@ class ConnectionTest {
     void aQuietConnectionWithHeartbeatsStaysOpen() throws Exception {
         ConnectionFactory factory = factory();
         factory.setRequestedHeartbeat(1);
-        // A pause of this process can miss heartbeats. If the broker sent or counted none, every attempt would fail.
+        // Retry, because a pause of this process can cause missed heartbeats. A broker that sent or counted no
+        // heartbeats would fail every attempt.
         await().ignoreExceptions().untilAsserted(() -> {
             Connection connection = broker.connect(factory);
             long start = System.nanoTime();
@@ -240,7 +241,7 @@ class ConnectionTest {
     }
 
     @Test
-    void manyConnectionsComeAndGo() throws Exception {
+    void manyConnectionsCanBeOpenedAndClosed() throws Exception {
         for (int i = 0; i < 30; i++) {
             try (Connection connection = factory().newConnection()) {
                 assertThat(connection.createChannel()).isNotNull();

@@ -83,7 +83,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void argumentsThatExcludeEachOtherAreRefused() {
+    void conflictingHashArgumentsAndUnsupportedHashPropertiesAreRefused() {
         assertThat(replyTo(() -> broker.anotherChannel()
                         .exchangeDeclare(
                                 unique("ch"),
@@ -100,7 +100,7 @@ class ConsistentHashTest {
 
     @Test
     @JumpMqOnly("RabbitMQ ends the connection with 541")
-    void argumentsThatAreNoTextAreRefused() {
+    void hashArgumentsThatAreNotStringsAreRefused() {
         for (String name : List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm")) {
             for (Object value : Arrays.asList(1, true, Map.of("h", "h"), List.of("h"), null)) {
                 assertThat(replyTo(() -> broker.anotherChannel()
@@ -117,7 +117,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void everyMessageGoesToOneQueueAndEqualKeysToTheSame() throws Exception {
+    void everyMessageGoesToOneQueueAndEqualKeysGoToTheSameQueue() throws Exception {
         String exchange = exchange(null);
         List<String> queues =
                 List.of(bound(exchange, "1"), bound(exchange, "1"), bound(exchange, "2"), bound(exchange, "2"));
@@ -134,7 +134,7 @@ class ConsistentHashTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
-    void queuesGetExactlyWhatTheRingSays() throws Exception {
+    void eachQueueGetsTheNumberOfMessagesThatTheRingPredicts() throws Exception {
         for (HashAlgorithm algorithm : HashAlgorithm.values()) {
             Map<String, Object> arguments = Map.of("hash-algorithm", algorithm.toString());
             String exchange = exchange(arguments);
@@ -222,7 +222,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void aMissingHeaderIsOneFixedKey() throws Exception {
+    void messagesWithoutTheHashHeaderAllGoToOneQueue() throws Exception {
         String exchange = exchange(Map.of("hash-header", "key"));
         List<String> queues = List.of(bound(exchange, "1"), bound(exchange, "1"), bound(exchange, "1"));
         publish(exchange, 30);

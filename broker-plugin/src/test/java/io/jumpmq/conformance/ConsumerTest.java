@@ -75,7 +75,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aTagIsFreeAfterItsCancel() throws Exception {
+    void aConsumerTagCanBeReusedAfterItsCancel() throws Exception {
         String queue = broker.queue();
         Channel channel = broker.channel();
         for (int i = 0; i < 3; i++) {
@@ -110,7 +110,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aPriorityIsAnInteger() throws Exception {
+    void aConsumerPriorityMustBeAnInteger() throws Exception {
         String queue = broker.queue();
         assertThat(broker.reply(c -> Inbox.of(c, queue, Map.of("x-priority", "high"))))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - invalid arg 'x-priority' for queue '" + queue
@@ -220,7 +220,7 @@ class ConsumerTest {
     }
 
     @Test
-    void theTagOfAConsumerWhoseQueueIsGoneIsFree() throws Exception {
+    void aConsumerTagCanBeReusedAfterItsQueueIsDeleted() throws Exception {
         Channel channel = broker.channel();
         String queue = broker.queue();
         Inbox inbox = new Inbox(channel);
@@ -254,7 +254,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aSingleActiveConsumerIsFollowedByTheNext() throws Exception {
+    void theNextConsumerTakesOverFromASingleActiveConsumer() throws Exception {
         String queue = broker.queue(Map.of("x-single-active-consumer", true));
         Channel channel = broker.channel();
         Inbox one = new Inbox(channel);

@@ -164,7 +164,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void headersAndPropertiesRemain() throws Exception {
+    void aDeadLetterKeepsItsHeadersAndProperties() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);
         AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
@@ -204,7 +204,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void dyingAgainInTheSameWayIsCounted() throws Exception {
+    void aRepeatedDeathInTheSameQueueForTheSameReasonRaisesItsCount() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);
         broker.publish(queue, "m");
@@ -332,7 +332,7 @@ class DeadLetterTest {
 
     @Test
     @JumpMqOnly("it is JumpMQ's promise")
-    void aQueueWithDeadLettersThatWaitIsNotEmpty() throws Exception {
+    void deleteIfEmptyIsRefusedWhileDeadLettersWaitForTheirTarget() throws Exception {
         String queue = atLeastOnce(broker.newQueueName());
         broker.publish(queue, "1");
         broker.channel().basicReject(BrokerUnderTest.take(broker.channel(), queue), false);
@@ -342,7 +342,7 @@ class DeadLetterTest {
 
     @Test
     @JumpMqOnly("RabbitMQ tries again after three minutes")
-    void aRetryGoesOnlyToTheQueuesThatRefusedIt() throws Exception {
+    void aDeadLetterIsRetriedOnlyForTheQueuesThatRefusedIt() throws Exception {
         String exchange = broker.exchange("fanout");
         String takes = broker.bound(exchange, "");
         String refuses = broker.newQueueName();
@@ -372,7 +372,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void theStrategyHasTwoValuesAndNeedsAQuorumQueue() {
+    void aDeadLetterStrategyIsRefusedIfUnknownOrOnAClassicQueue() {
         assertThat(BrokerUnderTest.replyTo(() -> broker.anotherChannel()
                         .queueDeclare(
                                 BrokerUnderTest.unique("q"),

@@ -109,14 +109,14 @@ class DirectReplyToTest {
     }
 
     @Test
-    void repliesAreNotAcknowledged() throws Exception {
+    void aReplyConsumerMustUseNoAck() throws Exception {
         Channel client = broker.channel();
         assertThat(BrokerUnderTest.replyTo(() -> client.basicConsume(REPLY_TO, false, new Inbox(client))))
                 .isEqualTo("channel 406 PRECONDITION_FAILED - reply consumer cannot acknowledge");
     }
 
     @Test
-    void aChannelHasOneReplyConsumer() throws Exception {
+    void aSecondReplyConsumerOnAChannelIsRefused() throws Exception {
         Channel client = broker.channel();
         client.basicConsume(REPLY_TO, true, new Inbox(client));
         assertThat(BrokerUnderTest.replyTo(() -> client.basicConsume(REPLY_TO, true, new Inbox(client))))

@@ -41,7 +41,7 @@ class ExchangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"amq.direct", "amq.fanout", "amq.topic", "amq.headers", "amq.match"})
-    void everyVirtualHostHasTheUsualExchanges(String exchange) throws Exception {
+    void everyVirtualHostHasThePredeclaredExchanges(String exchange) throws Exception {
         broker.channel().exchangeDeclarePassive(exchange);
         String type = exchange.equals("amq.match") ? "headers" : exchange.substring("amq.".length());
         broker.channel().exchangeDeclare(exchange, type, true, false, null);
@@ -139,7 +139,7 @@ class ExchangeTest {
     }
 
     @Test
-    void theSameHashArgumentIsEquivalent() throws Exception {
+    void aRedeclarationWithTheSameHashHeaderIsAccepted() throws Exception {
         String exchange = broker.exchange("x-consistent-hash", Map.of("hash-header", "a"));
         broker.channel().exchangeDeclare(exchange, "x-consistent-hash", false, false, Map.of("hash-header", "a"));
     }
@@ -208,7 +208,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anExchangeInUseIsNotDeletedIfUnused() throws Exception {
+    void deleteIfUnusedIsRefusedForAnExchangeWithBindings() throws Exception {
         String exchange = broker.exchange("direct");
         String queue = broker.bound(exchange, "k");
         assertThat(broker.reply(c -> c.exchangeDelete(exchange, true)))
@@ -227,7 +227,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anExchangeThatOnlyReceivesIsUnused() throws Exception {
+    void anExchangeThatIsOnlyABindingDestinationCountsAsUnused() throws Exception {
         String source = broker.exchange("fanout");
         String exchange = broker.exchange("direct");
         broker.channel().exchangeBind(exchange, source, "");
@@ -269,7 +269,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAutoDeleteExchangeStaysUntilItWasBound() throws Exception {
+    void anAutoDeleteExchangeThatWasNeverBoundIsKept() throws Exception {
         String exchange = broker.newExchangeName();
         broker.channel().exchangeDeclare(exchange, "direct", false, true, null);
         String queue = broker.queue();

@@ -124,7 +124,7 @@ class ExpiryTest {
         "-1, '{value_negative,-1}'",
         "315360000001, '{value_too_large,315360000001}'"
     })
-    void anExpirationIsANumberOfMilliseconds(String expiration, String why) throws Exception {
+    void anExpirationMustBeANumberOfMilliseconds(String expiration, String why) throws Exception {
         AMQP.BasicProperties properties =
                 new AMQP.BasicProperties.Builder().expiration(expiration).build();
         assertThat(broker.reply(c -> c.basicPublish("", "k", properties, new byte[1])))
@@ -167,8 +167,9 @@ class ExpiryTest {
     }
 
     @Test
-    void fetchingFromAQueueIsUsingIt() throws Exception {
-        // A pause of this process can let the queue expire. If fetching did not count, every attempt would fail.
+    void basicGetKeepsAQueueFromExpiring() throws Exception {
+        // Retry, because a pause of this process can let the queue expire. If fetching did not count as a use, every
+        // attempt would fail.
         await().pollInSameThread()
                 .ignoreException(IOException.class)
                 .until(this::aQueueThatIsFetchedFromOutlivesItsLease);

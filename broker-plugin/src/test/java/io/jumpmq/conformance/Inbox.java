@@ -27,19 +27,19 @@ final class Inbox extends DefaultConsumer {
         super(channel);
     }
 
-    /** Consumes, and acknowledges by hand. */
+    /** Starts a consumer with manual acknowledgements. */
     static Inbox of(Channel channel, String queue) throws IOException {
         return of(channel, queue, Map.of());
     }
 
-    /** Consumes, and acknowledges by hand. */
+    /** Starts a consumer with manual acknowledgements. */
     static Inbox of(Channel channel, String queue, Map<String, Object> arguments) throws IOException {
         Inbox inbox = new Inbox(channel);
         channel.basicConsume(queue, false, arguments, inbox);
         return inbox;
     }
 
-    /** Consumes without acknowledging. */
+    /** Starts a consumer with automatic acknowledgements. */
     static Inbox automatic(Channel channel, String queue) throws IOException {
         Inbox inbox = new Inbox(channel);
         channel.basicConsume(queue, true, inbox);
@@ -56,7 +56,7 @@ final class Inbox extends DefaultConsumer {
         cancellations.add(tag);
     }
 
-    /** The next delivery, which must come. */
+    /** Waits for the next delivery, and fails if none arrives. */
     Delivery next() throws InterruptedException {
         Delivery delivery = deliveries.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(delivery).as("a delivery").isNotNull();
@@ -80,7 +80,7 @@ final class Inbox extends DefaultConsumer {
         return deliveries.size();
     }
 
-    /** The tag of the consumer that the broker cancelled, which must come. */
+    /** Waits for the broker to cancel a consumer, and returns its tag. */
     String cancelled() throws InterruptedException {
         String tag = cancellations.poll(Timeouts.SECONDS, TimeUnit.SECONDS);
         assertThat(tag).as("a cancellation").isNotNull();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class LastWordsTest {
     private static final int TIMES = 50;
 
-    /** More than the broker reads at a time, or buffers while it waits for an answer. */
+    /** More data than the broker reads at a time, or buffers while it waits for an answer. */
     private static final byte[] BULK = bulk();
 
     private static byte[] bulk() {
@@ -91,7 +91,7 @@ class LastWordsTest {
 
     @Test
     @JumpMqOnly("RabbitMQ waits three seconds, and resets then")
-    void theClientReadsTheHeaderThatAnswersAnotherProtocol() throws Exception {
+    void theClientReadsTheBrokersProtocolHeaderAfterSendingAWrongOne() throws Exception {
         for (int i = 0; i < TIMES; i++) {
             try (RawAmqp raw = RawAmqp.connect()) {
                 send(raw, followedByBulk("GET / HTTP/1.1\r\n".getBytes(US_ASCII)));

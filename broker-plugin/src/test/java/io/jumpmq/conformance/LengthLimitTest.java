@@ -18,7 +18,7 @@ class LengthLimitTest {
     }
 
     @Test
-    void aFullQueueDropsItsOldest() throws Exception {
+    void aFullQueueDropsItsOldestMessage() throws Exception {
         String queue = broker.queue(Map.of("x-max-length", 2));
         broker.publish(queue, "1", "2", "3", "4");
         assertThat(broker.drain(queue)).containsExactly("3", "4");

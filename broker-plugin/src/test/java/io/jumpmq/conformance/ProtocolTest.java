@@ -170,7 +170,7 @@ class ProtocolTest {
     }
 
     @Test
-    void methodsOutOfTurnEndTheConnection() throws Exception {
+    void handshakeMethodsInTheWrongOrderEndTheConnection() throws Exception {
         expectEnds(
                 raw -> raw.sendOpen("/"),
                 raw -> raw.send(0, CONNECTION_TUNE_OK, a -> a.u16(0).u32(0).u16(0)),
@@ -434,7 +434,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aFrameWithoutItsEndIsRefused() throws Exception {
+    void aFrameWithoutItsEndOctetIsRefused() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             byte[] frame = RawAmqp.frame(METHOD, 1, new byte[] {0, 50, 0, 10});
             frame[frame.length - 1] = 0;
@@ -480,7 +480,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aMethodForClientsOnlyIsRefused() throws Exception {
+    void aMethodThatOnlyServersSendIsRefused() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(1, QUEUE_DECLARE_OK, a -> a.shortText("q").u32(0).u32(0));
             assertThat(raw.connectionClose())
@@ -568,7 +568,7 @@ class ProtocolTest {
     }
 
     @Test
-    void immediateAndMandatoryBitsAreRead() throws Exception {
+    void theImmediateBitOfAPublishIsRefusedAsNotImplemented() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             raw.send(
                     1, BASIC_PUBLISH, a -> a.u16(0).shortText("").shortText("q").u8(2));
@@ -594,7 +594,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aSecretMayBeUpdated() throws Exception {
+    void updateSecretIsAnswered() throws Exception {
         try (RawAmqp raw = RawAmqp.open()) {
             raw.send(0, RawAmqp.method(10, 70), a -> a.longText("guest").shortText("rotation"));
             raw.expect(RawAmqp.method(10, 71));

@@ -110,7 +110,7 @@ class QosTest {
     }
 
     @Test
-    void aCancelledConsumersDeliveriesCountForItsChannel() throws Exception {
+    void aCancelledConsumersDeliveriesStillCountTowardsTheChannelsLimit() throws Exception {
         String queue = queueOf(4);
         Channel channel = broker.anotherChannel();
         channel.basicQos(2, true);
@@ -198,7 +198,7 @@ class QosTest {
     }
 
     @Test
-    void fetchingIsNotLimited() throws Exception {
+    void prefetchDoesNotLimitBasicGet() throws Exception {
         String queue = queueOf(3);
         Channel channel = broker.anotherChannel();
         channel.basicQos(1, true);

@@ -119,7 +119,7 @@ class QueueArgumentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x-max-priority", "x-queue-mode", "x-queue-version", "x-max-age", "x-initial-cluster-size"})
-    void argumentsOfOtherTypesAreRefusedForAQuorumQueue(String name) throws Exception {
+    void argumentsOfOtherQueueTypesAreRefusedForAQuorumQueue(String name) throws Exception {
         String queue = unique("q");
         Map<String, Object> arguments = Map.of("x-queue-type", "quorum", name, 5);
         assertThat(broker.reply(c -> c.queueDeclare(queue, true, false, false, arguments)))

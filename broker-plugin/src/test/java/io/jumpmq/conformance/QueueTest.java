@@ -88,7 +88,7 @@ class QueueTest {
     }
 
     @Test
-    void aServerNamedQueueMayBeShared() throws Exception {
+    void aServerNamedQueueNeedNotBeExclusive() throws Exception {
         String queue =
                 broker.channel().queueDeclare("", false, false, true, null).getQueue();
         broker.connect().createChannel().queueDeclarePassive(queue);
@@ -96,7 +96,7 @@ class QueueTest {
     }
 
     @Test
-    void theEmptyNameIsTheLastDeclaredQueue() throws Exception {
+    void anEmptyQueueNameMeansTheLastDeclaredQueue() throws Exception {
         Channel channel = broker.channel();
         broker.ownQueue();
         String queue = broker.ownQueue();
@@ -122,7 +122,7 @@ class QueueTest {
     }
 
     @Test
-    void aPassiveDeclareDoesNotKnowTheLastDeclaredQueue() throws Exception {
+    void aPassiveDeclareOfTheEmptyNameIsNotFound() throws Exception {
         assertThat(broker.reply(c -> {
                     c.queueDeclare();
                     c.queueDeclarePassive("");
@@ -131,7 +131,7 @@ class QueueTest {
     }
 
     @Test
-    void anEmptyRoutingKeyWithTheEmptyNameIsTheQueuesName() throws Exception {
+    void bindingWithAnEmptyQueueNameAndKeyUsesTheQueuesNameAsTheKey() throws Exception {
         Channel channel = broker.channel();
         String queue = broker.ownQueue();
         channel.queueBind("", "amq.direct", "");
@@ -251,7 +251,7 @@ class QueueTest {
     }
 
     @Test
-    void classicIsTheTypeOfAQueueThatNamesNone() throws Exception {
+    void aQueueDeclaredWithoutATypeIsClassic() throws Exception {
         String queue = broker.sharedQueue(Map.of());
         broker.channel().queueDeclare(queue, false, false, false, Map.of("x-queue-type", "classic"));
         assertThat(redeclare(queue, false, false, false, Map.of("x-queue-type", "quorum")))
@@ -356,7 +356,7 @@ class QueueTest {
     }
 
     @Test
-    void anAutoDeleteQueueStaysUntilItWasConsumed() throws Exception {
+    void anAutoDeleteQueueThatNeverHadAConsumerIsKept() throws Exception {
         Channel channel = broker.channel();
         String queue = channel.queueDeclare(broker.newQueueName(), false, false, true, null)
                 .getQueue();
@@ -387,7 +387,7 @@ class QueueTest {
     }
 
     @Test
-    void aQueueInUseIsNotDeletedIfUnused() throws Exception {
+    void deleteIfUnusedIsRefusedForAQueueWithAConsumer() throws Exception {
         String queue = broker.queue();
         Channel channel = broker.channel();
         String tag = channel.basicConsume(queue, new Inbox(channel));
@@ -399,7 +399,7 @@ class QueueTest {
     }
 
     @Test
-    void aQueueWithMessagesIsNotDeletedIfEmpty() throws Exception {
+    void deleteIfEmptyIsRefusedForAQueueWithMessages() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a");
         broker.awaitReady(queue, 1);
@@ -411,7 +411,7 @@ class QueueTest {
     }
 
     @Test
-    void deleteCountsTheMessages() throws Exception {
+    void deleteReportsTheNumberOfMessages() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "a", "b", "c");
         assertThat(broker.channel().queueDelete(queue).getMessageCount()).isEqualTo(3);
@@ -456,7 +456,7 @@ class QueueTest {
     }
 
     @Test
-    void theDeletedQueuesNameIsFreeForAnotherKind() throws Exception {
+    void aDeletedQueueCanBeRedeclaredWithAnotherDurability() throws Exception {
         String queue = broker.newQueueName();
         for (int i = 0; i < 10; i++) {
             boolean durable = i % 2 == 0;

@@ -50,7 +50,7 @@ class QuorumQueueTest {
 
     @Test
     @EnabledIf("io.jumpmq.conformance.TestedBroker#isCluster")
-    void onAClusterItHasThreeReplicasInSync() throws Exception {
+    void onAClusterAQuorumQueueHasThreeReplicasInSync() throws Exception {
         URL document = URI.create(TestedBroker.managementUri() + "/api/queues/%2F/" + quorum())
                 .toURL();
         await().ignoreExceptions().untilAsserted(() -> {
@@ -116,7 +116,7 @@ class QuorumQueueTest {
     }
 
     @Test
-    void urgentMessagesGetTwoOfThreeTurns() throws Exception {
+    void twoHighPriorityMessagesAreDeliveredForEachNormalOne() throws Exception {
         String queue = quorum();
         Channel channel = broker.channel();
         channel.confirmSelect();

@@ -69,12 +69,12 @@ final class RawAmqp implements AutoCloseable {
         return new RawAmqp(socket);
     }
 
-    /** An open connection of guest to "/". */
+    /** Opens a connection as guest to "/". */
     static RawAmqp open() throws IOException {
         return open(2047, 131_072, 0);
     }
 
-    /** An open connection of guest to "/", tuned. */
+    /** Opens a connection as guest to "/", with these values in connection.tune-ok. */
     static RawAmqp open(int channelMax, int frameMax, int heartbeat) throws IOException {
         return connect().opened(channelMax, frameMax, heartbeat);
     }
@@ -88,7 +88,7 @@ final class RawAmqp implements AutoCloseable {
         return raw;
     }
 
-    /** An open connection with channel 1. */
+    /** Opens a connection and channel 1. */
     static RawAmqp openChannel() throws IOException {
         RawAmqp raw = open();
         raw.send(1, CHANNEL_OPEN, a -> a.shortText(""));
@@ -124,7 +124,7 @@ final class RawAmqp implements AutoCloseable {
         });
     }
 
-    /** Client properties with the one capability that makes a broker explain why a login failed. */
+    /** Writes client properties with the one capability that makes a broker explain why a login failed. */
     static void askForReasons(Octets arguments) {
         Octets capabilities =
                 new Octets().shortText("authentication_failure_close").u8('t').u8(1);
@@ -157,7 +157,10 @@ final class RawAmqp implements AutoCloseable {
                 a -> a.u16(0).shortText("").shortText(queue).u8(0));
     }
 
-    /** The content header of the next message of a queue, which is acknowledged and has no body; null when there is none. */
+    /**
+     * Fetches and acknowledges a queue's next message, which must have no body. Returns its content header, or null if
+     * the queue is empty.
+     */
     byte @Nullable [] get(int channel, String queue) throws IOException {
         send(channel, BASIC_GET, a -> a.u16(0).shortText(queue).u8(1));
         Frame answer = read();
@@ -165,7 +168,7 @@ final class RawAmqp implements AutoCloseable {
         return header == null ? null : header.payload();
     }
 
-    /** A content header without properties. */
+    /** Sends a content header without properties. */
     void sendContentHeader(int channel, int classId, long bodySize) throws IOException {
         sendFrame(
                 HEADER,

@@ -202,7 +202,7 @@ class RoutingTest {
     }
 
     @Test
-    void aBindingWithoutHeadersMatchesEverythingOrNothingByItsMode() throws Exception {
+    void aBindingWithoutHeadersMatchesEverythingWithAllAndNothingWithAny() throws Exception {
         assertThat(matches(Map.of(), null)).isTrue();
         assertThat(matches(Map.of(), Map.of("a", 1))).isTrue();
         assertThat(matches(Map.of("x-match", "all"), Map.of("a", 1))).isTrue();
@@ -210,7 +210,7 @@ class RoutingTest {
     }
 
     @Test
-    void aVoidHeaderAsksForPresenceAlone() throws Exception {
+    void aVoidBindingArgumentOnlyRequiresTheHeaderToBePresent() throws Exception {
         Map<String, Object> present = new HashMap<>();
         present.put("a", null);
         assertThat(matches(present, Map.of("a", "anything"))).isTrue();
@@ -218,7 +218,7 @@ class RoutingTest {
     }
 
     @Test
-    void numbersOfOtherWidthsAreEqualAndTextsAreNot() throws Exception {
+    void integerHeadersOfAnyWidthMatchButTheirTextFormsDoNot() throws Exception {
         assertThat(matches(Map.of("a", 1), Map.of("a", 1L))).isTrue();
         assertThat(matches(Map.of("a", 1), Map.of("a", (short) 1))).isTrue();
         assertThat(matches(Map.of("a", 1), Map.of("a", "1"))).isFalse();
@@ -247,7 +247,7 @@ class RoutingTest {
     }
 
     @Test
-    void anUnknownMatchIsRefused() throws Exception {
+    void anUnknownXMatchValueIsRefused() throws Exception {
         String exchange = broker.exchange("headers");
         String queue = broker.queue();
         assertThat(broker.reply(c -> c.queueBind(queue, exchange, "", Map.of("x-match", "some"))))
@@ -345,7 +345,7 @@ class RoutingTest {
     }
 
     @Test
-    void twoWaysToAQueueDeliverOnce() throws Exception {
+    void aQueueReachedByTwoRoutesGetsOneCopy() throws Exception {
         String source = broker.exchange("fanout");
         String left = broker.exchange("fanout");
         String right = broker.exchange("topic");
@@ -391,7 +391,7 @@ class RoutingTest {
     }
 
     @Test
-    void aQueueThatWasReachedAnotherWayStillCountsAsARoute() throws Exception {
+    void theAlternateExchangeIsNotUsedIfTheOnlyMatchingQueueWasAlreadyReached() throws Exception {
         String alternate = broker.exchange("fanout");
         String inner = broker.exchange("fanout", Map.of("alternate-exchange", alternate));
         String outer = broker.exchange("fanout");
@@ -448,7 +448,7 @@ class RoutingTest {
     }
 
     @Test
-    void theAlternateExchangeIsAskedWhenAllOfAnExchangesBindingsAreDeadEnds() throws Exception {
+    void theAlternateExchangeIsNotUsedIfABindingLeadsToAnExchangeWithoutQueues() throws Exception {
         String alternate = broker.exchange("fanout");
         String caught = broker.bound(alternate, "");
         String empty = broker.exchange("fanout");
@@ -499,7 +499,7 @@ class RoutingTest {
     }
 
     @Test
-    void theSameQueueTwiceGetsOneCopy() throws Exception {
+    void aQueueNamedRepeatedlyInCcGetsOneCopy() throws Exception {
         String queue = broker.queue();
         broker.channel().basicPublish("", queue, copies("CC", List.of(queue, queue)), bytes("m"));
         assertThat(broker.drain(queue)).containsExactly("m");

@@ -44,17 +44,20 @@ public final class TestedBroker {
 
     private TestedBroker() {}
 
-    /** Whether a system property names such a broker. */
+    /** Whether a system property selects a RabbitMQ or a cluster. */
     public static boolean isGiven() {
         return isRabbitMq() || isCluster();
     }
 
-    /** Whether it is a RabbitMQ. */
+    /** Whether the tested broker is a RabbitMQ. */
     public static boolean isRabbitMq() {
         return IS_RABBITMQ;
     }
 
-    /** What a test expects where the two brokers differ; {@code docs/compatibility.md} lists the differences. */
+    /**
+     * Selects the expected value for the tested broker, where the two differ; {@code docs/compatibility.md} lists the
+     * differences.
+     */
     public static <T> T expected(T ofJumpMq, T ofRabbitMq) {
         return IS_RABBITMQ ? ofRabbitMq : ofJumpMq;
     }

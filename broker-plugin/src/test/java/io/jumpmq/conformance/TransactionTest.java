@@ -114,7 +114,7 @@ class TransactionTest {
     }
 
     @Test
-    void acknowledgementsOfARollbackMayBeRepeated() throws Exception {
+    void aRolledBackAcknowledgementCanBeSentAgain() throws Exception {
         String queue = broker.queue();
         broker.publish(queue, "1", "2");
         Channel channel = transactional();
@@ -221,7 +221,7 @@ class TransactionTest {
     }
 
     @Test
-    void mandatoryMessagesComeBackBeforeTheCommitIsAnswered() throws Exception {
+    void unroutableMandatoryMessagesAreReturnedBeforeCommitOk() throws Exception {
         Channel channel = transactional();
         List<String> returned = new CopyOnWriteArrayList<>();
         channel.addReturnListener(message -> returned.add(BrokerUnderTest.text(message.getBody())));
@@ -263,7 +263,7 @@ class TransactionTest {
     }
 
     @Test
-    void selectingAgainChangesNothing() throws Exception {
+    void aSecondTxSelectChangesNothing() throws Exception {
         String queue = broker.queue();
         Channel channel = transactional();
         publish(channel, queue, "1");

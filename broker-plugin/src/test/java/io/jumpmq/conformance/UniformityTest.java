@@ -57,14 +57,14 @@ class UniformityTest {
 
     @Test
     @JumpMqOnly("jump is the default here")
-    void byRoutingKey() throws Exception {
+    void routingKeysAreSpreadByWeight() throws Exception {
         spreadEvenly(Map.of(), i -> "order-" + i, key -> key, (properties, key) -> {});
     }
 
     @Test
     @JumpMqOnly("jump is the default here")
     @Tag("slow")
-    void byHeader() throws Exception {
+    void headerValuesAreSpreadByWeight() throws Exception {
         spreadEvenly(
                 Map.of("hash-header", "customer"),
                 i -> "customer " + i,
@@ -109,7 +109,7 @@ class UniformityTest {
     @Test
     @JumpMqOnly("jump is the default here")
     @Tag("slow")
-    void byRoutingKeyOverAmqp10() throws Exception {
+    void routingKeysAreSpreadByWeightOverAmqp10() throws Exception {
         ConnectionFactory factory = BrokerUnderTest.factory();
         ConnectionOptions login = new ConnectionOptions().user("guest").password("guest");
         try (Client client = Client.create();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The exclusions that docs/plugins.md offers to programs that embed a broker without HTTP listeners. */
 class ExcludedLibrariesTest {
-    /** The three documented groups, and the libraries that only Undertow brings. */
+    /** Matches the jars of the three documented groups, and of the libraries that only Undertow depends on. */
     private static final Pattern EXCLUDED =
             Pattern.compile(".*/(io/(undertow|micrometer|prometheus|smallrye)|org/(jboss|wildfly))/.*\\.jar");
 
@@ -43,12 +43,12 @@ class ExcludedLibrariesTest {
     }
 
     @Test
-    void aBrokerWithoutItsNettyNamesTheArtifactThatHasOne(@TempDir Path data) throws Exception {
+    void theErrorForAMissingNettySuggestsTheEmbeddedArtifact(@TempDir Path data) throws Exception {
         assertThat(runWithout(Pattern.compile(".*/netty-transport.*"), "netty-transport", data, 1))
                 .contains("io/netty/", "io.jumpmq:jumpmq-embedded");
     }
 
-    /** Returns the application's output. */
+    /** Runs an application without the matching jars on its class path, and returns its output. */
     private static String runWithout(Pattern jars, String library, Path data, int exitCode) throws Exception {
         String[] all = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
                 .split(File.pathSeparator);

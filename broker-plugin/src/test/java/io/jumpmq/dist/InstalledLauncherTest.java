@@ -17,11 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The launcher and the shims outside a checkout. A script stands in for Java; {@code .ci/test-packages} uses the real one. */
+/**
+ * Tests the launcher, and the wrapper scripts that call it, outside a checkout. A script stands in for Java; {@code
+ * .ci/test-packages} uses the real one.
+ */
 class InstalledLauncherTest {
     private static final String ARCHIVE = "-XX:SharedArchiveFile=";
 
-    /** Prints its arguments, and writes a class archive when asked to. */
+    /** A fake {@code java} command. It prints its arguments, and writes a class archive when asked to. */
     private static final String JAVA = """
             #!/bin/sh
             printf '%s\\n' "$@"
@@ -78,7 +81,7 @@ class InstalledLauncherTest {
         "rabbitmq-plugins, plugins",
         "rabbitmq-server, server"
     })
-    void aLinkedShimRunsItsCommand(String shim, String command) throws Exception {
+    void aWrapperScriptRunsItsCommandThroughASymbolicLink(String shim, String command) throws Exception {
         Path installed = Files.copy(Path.of("src/main/scripts", shim), launcher.resolveSibling(shim), COPY_ATTRIBUTES);
         Path link = Files.createSymbolicLink(folder.resolve("link"), folder.relativize(installed));
         assertThat(run(0, link)).endsWith("-jar", jar.toString(), command, "a b");
@@ -91,7 +94,7 @@ class InstalledLauncherTest {
     }
 
     @Test
-    void anUpgradeReplacesTheArchiveAlthoughTheJarKeepsItsDate() throws Exception {
+    void anUpgradeReplacesTheClassArchiveAlthoughTheJarKeepsItsDate() throws Exception {
         FileTime date = Files.getLastModifiedTime(jar);
         Path old = archive();
         assertThat(old).hasParent(folder.resolve(".cache/jumpmq"));
@@ -101,7 +104,7 @@ class InstalledLauncherTest {
     }
 
     @Test
-    void anArchiveIsMadeOnceAlthoughTheJarIsDatedInTheFuture() throws Exception {
+    void theClassArchiveIsMadeOnceAlthoughTheJarIsDatedInTheFuture() throws Exception {
         Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(86_400)));
         Files.writeString(archive(), "marked");
         assertThat(archive()).hasContent("marked");
@@ -114,7 +117,7 @@ class InstalledLauncherTest {
     }
 
     @Test
-    void aMissingJarIsNamed() throws Exception {
+    void theErrorForAMissingJarGivesItsPath() throws Exception {
         Files.delete(jar);
         assertThat(run(2, launcher)).singleElement().asString().startsWith("jumpmq: " + jar + " is missing");
     }

@@ -35,7 +35,7 @@ class ElasticMigrationTest {
     private static final int KEYS = 200;
     private static final int BACKLOG_ROUNDS = 10;
 
-    /** By key, the numbers of its messages in the order of processing. */
+    /** The sequence numbers of each key's messages, in the order of processing. */
     private final Map<String, List<Integer>> processed = new ConcurrentHashMap<>();
 
     private final AtomicInteger processedCount = new AtomicInteger();
@@ -107,7 +107,10 @@ class ElasticMigrationTest {
         }
     }
 
-    /** Stops when the command returns, so that work which it did not wait for is missed. */
+    /**
+     * Processes deliveries from the old queues. It stops when the command returns, so that the test fails if the
+     * command has not waited for them.
+     */
     private void workOnOldQueues(int messages, Future<?> change) {
         for (int done = 0; done < messages && !oldWork.isEmpty() && !change.isDone(); done++) {
             oldWork.remove().run();
@@ -143,7 +146,7 @@ class ElasticMigrationTest {
         publishing.waitForConfirmsOrDie();
     }
 
-    /** The shell expands the arguments; the command runs in this process. */
+    /** Starts a command from the guide. A shell expands its arguments, and the command runs in this process. */
     private static Future<CommandLineRun> startJumpMq(String command, String api) throws Exception {
         List<String> arguments = new ArrayList<>(shell(command.replace("./jumpmq", "printf '%s\\n'"), api)
                 .lines()

@@ -39,7 +39,7 @@ class ElasticPageTest {
     }
 
     @Test
-    void thePagesJavaIsTheOneThatRunsHere() throws Exception {
+    void theJavaExampleOnThePageMatchesTheCodeOfThisTest() throws Exception {
         List<String> shown = Files.readAllLines(Path.of("..", PAGE)).stream()
                 .filter(line -> line.startsWith("channel."))
                 .toList();

@@ -31,11 +31,17 @@ final class MigratingClients implements AutoCloseable {
 
     private record Weight(String queue, int weight, String type) {}
 
-    /** In the order of binding, which is not that of names or weights. More than ten buckets do not sort as text. */
+    /**
+     * The ring's queues in the order of binding, which differs from the order of their names and weights. There are
+     * more than ten buckets, so that sorting bucket numbers as text would give a wrong order.
+     */
     private static final List<Weight> RING = List.of(
             new Weight("north", 7, "classic"), new Weight("west", 2, "classic"), new Weight("east 1", 5, "quorum"));
 
-    /** One processed message: the round in which it was published, and the way that it took. */
+    /**
+     * One processed message: the round in which it was published, its queue, and its path. The path names the broker
+     * that delivered it, and says whether it came through a shovel.
+     */
     private record Entry(int round, String queue, String path) {}
 
     private final Map<String, List<Entry>> ledger = new HashMap<>();
@@ -51,8 +57,8 @@ final class MigratingClients implements AutoCloseable {
     }
 
     /**
-     * Gives the ring a history that its bindings do not show, in any order: RabbitMQ ignores a queue's second binding, and
-     * removes a queue from the ring when one of its two bindings goes.
+     * Builds a ring that cannot be reconstructed from its bindings, in any order. It relies on two rules of RabbitMQ: a
+     * queue's second binding is ignored, and removing either binding removes the queue from the ring.
      */
     static void buildRing(String uri) throws Exception {
         try (Connection connection = connect(uri)) {
@@ -125,7 +131,7 @@ final class MigratingClients implements AutoCloseable {
         }
     }
 
-    /** Like most applications, the consumers first declare their exchange, queues and bindings. */
+    /** Starts the consumers. Like most applications, they first declare their exchange, queues and bindings. */
     void startConsumers(String uri, String broker) throws Exception {
         Connection connection = connect(uri);
         consuming = connection;
@@ -170,7 +176,10 @@ final class MigratingClients implements AutoCloseable {
         });
     }
 
-    /** Each key has all its messages, in order and from one queue, and they took these paths one after another. */
+    /**
+     * Checks that each key's messages were all processed, in order and from one queue, and that they took these paths
+     * one after another.
+     */
     synchronized void assertLedger(String... paths) {
         List<Integer> inOrder = IntStream.range(0, confirmedRounds).boxed().toList();
         assertThat(ledger).hasSize(KEYS).allSatisfy((key, entries) -> {

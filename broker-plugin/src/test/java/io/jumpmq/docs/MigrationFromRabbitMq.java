@@ -33,7 +33,7 @@ class MigrationFromRabbitMq {
     private static final int BACKLOG_ROUNDS = 50;
     private static final int TIMEOUT_MINUTES = 5;
 
-    /** The launcher would build the jar, which this stage of CI does not need. */
+    /** A shell replacement for the launcher, which would build the jar that this stage of CI does not need. */
     private static final String JUMPMQ = """
             jumpmq() { "$JAVA" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC io.jumpmq.app.Main "$@"; }
             """;
@@ -158,7 +158,7 @@ class MigrationFromRabbitMq {
         }
     }
 
-    /** Other tests share this RabbitMQ, and may have left anything in other virtual hosts. */
+    /** Removes the definitions of other virtual hosts from an export, because other tests share this RabbitMQ. */
     private static void dropOtherTestsDefinitions(Path export) throws IOException {
         JsonNode definitions = Api.json(Files.readString(export));
         for (JsonNode section : definitions) {

@@ -23,7 +23,10 @@ class ReadmeIT {
     private static final String PROMPT = "    $ ";
     private static final long PATIENCE_SECONDS = 120;
 
-    /** In the order of running: the hashing guide starts the server, and later pages restart it with other settings. */
+    /**
+     * The pages in the order in which they run: the hashing guide starts the server, and later pages restart it with
+     * other settings.
+     */
     private static final List<String> PAGES = List.of(
             "README.md",
             "docs/consistent-hashing.md",
@@ -115,7 +118,7 @@ class ReadmeIT {
         return builder;
     }
 
-    /** The command, with ports that are free here. */
+    /** Replaces the ports in a command with free ones. */
     private String here(String command) {
         return command.replaceAll("localhost:5672\\b", "localhost:" + amqp)
                 .replaceAll("amqp://localhost(?!:)", "amqp://localhost:" + amqp)
@@ -152,7 +155,7 @@ class ReadmeIT {
         return output.lines().map(String::strip).toList();
     }
 
-    /** The shown lines must be consecutive in the output, except where three dots stand. */
+    /** Checks that the shown lines appear consecutively in the output. Three dots stand for omitted text. */
     static void compare(Example example, List<String> printed) {
         // The answer that a user types at a prompt is not in the output, and neither is its line break.
         String text = String.join("\n", example.shown()).strip().replace("[y/N] y\n", "[y/N] ");

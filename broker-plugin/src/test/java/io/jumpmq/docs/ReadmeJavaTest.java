@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The README's Java is that of {@link ReadmeExample}, and works. */
+/** Checks that the README's Java code equals {@link ReadmeExample}, and that it runs. */
 class ReadmeJavaTest {
     private static List<String> code(Path file) throws IOException {
         return Files.readAllLines(file).stream()

@@ -1,4 +1,4 @@
-/** Tests that keep the documents true. */
+/** Tests that check the documents against the product. */
 @NullMarked
 package io.jumpmq.docs;
 

@@ -60,7 +60,7 @@ class PluginApiTest {
     }
 
     @Test
-    void theDocumentNamesTheVersion() throws Exception {
+    void thePluginGuideStatesTheCurrentApiVersion() throws Exception {
         assertThat(Files.readString(DOCUMENT))
                 .contains(PluginApi.MANIFEST_ATTRIBUTE + ": " + PluginApi.VERSION)
                 .contains("`PluginApi.VERSION` is " + PluginApi.VERSION)

@@ -28,7 +28,7 @@ final class ApiTypes {
 
     private ApiTypes() {}
 
-    /** The API of a build that has these classes. */
+    /** Returns the names of the API types of a build that has these classes. */
     static SortedSet<String> of(Collection<String> classes, ClassLoader loader) throws ClassNotFoundException {
         return reachable(
                 classes.stream()
@@ -37,7 +37,7 @@ final class ApiTypes {
                 loader);
     }
 
-    /** The public ones of these types, and all that they expose. */
+    /** Returns those roots that are public, and all types that they expose. */
     static SortedSet<String> reachable(List<String> roots, ClassLoader loader) throws ClassNotFoundException {
         Deque<String> pending = new ArrayDeque<>();
         for (String root : roots) {
@@ -74,7 +74,9 @@ final class ApiTypes {
                 .collect(Collectors.joining(" "));
     }
 
-    /** With generic arguments, bounds and declared exceptions, but without the member's own name. */
+    /**
+     * A member's signature with generic arguments, bounds and declared exceptions, but without the member's own name.
+     */
     private static String signature(Member member) {
         String text = member instanceof Field field ? field.toGenericString() : ((Executable) member).toGenericString();
         return text.replace(member.getDeclaringClass().getName() + "." + member.getName(), "");

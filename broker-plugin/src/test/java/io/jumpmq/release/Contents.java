@@ -20,11 +20,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What clients can read back of a {@link Workload}. */
+/** Reads back, as a client would, what a {@link Workload} has stored. */
 public final class Contents {
     private static final int LONGEST_SHOWN_BODY = 64;
 
-    /** Added at each delivery, and so not a part of the stored message. */
+    /** The headers that are added at each delivery, and so are not part of the stored message. */
     private static final Set<String> DELIVERY_HEADERS = Set.of("x-delivery-count", "x-acquired-count");
 
     private static final List<String> IDENTIFYING_FIELDS =
@@ -71,7 +71,7 @@ public final class Contents {
                 .toList();
     }
 
-    /** An export has no defined order. */
+    /** Sorts a section of the exported definitions, which have no defined order. */
     private static void sort(ArrayNode section) {
         List<JsonNode> sorted = section.valueStream()
                 .sorted(Comparator.comparing(entry ->
@@ -123,7 +123,7 @@ public final class Contents {
                 text(properties.getHeaders()));
     }
 
-    /** Independent of the time zone and of the order of hash maps. */
+    /** Formats a value so that the text depends neither on the time zone nor on the order of hash maps. */
     private static String text(Object value) {
         if (value instanceof Map<?, ?> table) {
             Map<String, String> sorted = new TreeMap<>();

@@ -33,7 +33,7 @@ public final class KeyedWorkload {
     private static final int IDS = 6;
     private static final int KEYS = 24;
 
-    /** The longest window. Once it has passed, the fixtures no longer hold their ids. */
+    /** The longest deduplication window. Once it has passed, the recorded data directories no longer hold their ids. */
     private static final long TEN_YEARS = Duration.ofDays(3_650).toMillis();
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -95,7 +95,7 @@ public final class KeyedWorkload {
         return all;
     }
 
-    /** Half of the messages are consumed, so that only their ids remain. */
+    /** Publishes messages with deduplication ids, and consumes half of them, so that only their ids remain. */
     private void storeIds() throws Exception {
         declare("ids", Map.of("x-deduplication-window", TEN_YEARS));
         publishIds(IDS, "first");
@@ -120,7 +120,7 @@ public final class KeyedWorkload {
         channel.waitForConfirmsOrDie();
     }
 
-    /** An operator pauses one key, and the delivery limit another. */
+    /** Pauses two keys: one by an operator's command, and one by reaching the delivery limit. */
     private void pauseKeys() throws Exception {
         declareElastic("pauses", Map.of("x-delivery-limit", 0, "x-on-delivery-limit", "pause"));
         publish("", name("pauses"), PAUSED_KEYS.get(1), "failed");
@@ -261,7 +261,9 @@ public final class KeyedWorkload {
         return "queues/" + VHOST + "/" + name(queue);
     }
 
-    /** The {@link Recorder} runs without test libraries, and so without Awaitility. */
+    /**
+     * Polls until a condition holds. The {@link Recorder} runs without test libraries, and so cannot use Awaitility.
+     */
     private static void await(String what, Callable<Boolean> condition) throws Exception {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.call()) {

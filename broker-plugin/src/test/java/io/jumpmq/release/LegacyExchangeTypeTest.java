@@ -111,14 +111,14 @@ class LegacyExchangeTypeTest {
     }
 
     @Test
-    void itRoutesByHeadersAndBindingArguments() throws Exception {
+    void aLegacyTypeRoutesByHeadersAndBindingArguments() throws Exception {
         assertThat(destinations("north")).containsExactly("a", "b");
         assertThat(destinations("east")).containsExactly("b");
         assertThat(destinations("west")).isEmpty();
     }
 
     @Test
-    void itReadsTheHeadersOfAnAmqp10Message() throws Exception {
+    void aLegacyTypeReadsTheHeadersOfAnAmqp10Message() throws Exception {
         try (Environment environment = new AmqpEnvironmentBuilder().build();
                 com.rabbitmq.client.amqp.Connection sender = environment
                         .connectionBuilder()
@@ -138,7 +138,7 @@ class LegacyExchangeTypeTest {
     }
 
     @Test
-    void itsErrorsReachTheClientWithTheirReplyCodes() throws Exception {
+    void aLegacyTypesErrorsReachTheClientWithTheirReplyCodes() throws Exception {
         assertThatThrownBy(() -> connection.createChannel().exchangeDeclare("other", "x-region"))
                 .rootCause()
                 .hasMessageContaining("PRECONDITION_FAILED - the argument 'header' is missing");
@@ -166,9 +166,9 @@ class LegacyExchangeTypeTest {
     }
 
     @Test
-    void itsSnapshotSurvivesRestarts() throws Exception {
+    void aLegacyTypesSnapshotSurvivesRestarts() throws Exception {
         channel.queueUnbind("a", "regions", "north");
-        for (int restart = 0; restart < 2; restart++) { // The first replays the journal, the second reads the snapshot.
+        for (int restart = 0; restart < 2; restart++) { // One replays the journal, one reads the snapshot.
             connection.close();
             broker.close();
             start();
@@ -178,7 +178,7 @@ class LegacyExchangeTypeTest {
     }
 
     @Test
-    void itsSourceStillCompiles(@TempDir Path classes) throws Exception {
+    void aLegacyTypesSourceStillCompiles(@TempDir Path classes) throws Exception {
         compile(System.getProperty("java.class.path"), classes);
     }
 }

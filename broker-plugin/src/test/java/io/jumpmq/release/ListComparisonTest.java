@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The rules by which {@link ReleasedList} compares. */
+/** Tests which differences between a build and a release {@link ReleasedList} accepts. */
 class ListComparisonTest {
     @TempDir
     Path folder;

@@ -18,7 +18,10 @@ import java.util.zip.ZipFile;
 public final class Recorder {
     private Recorder() {}
 
-    /** {@code fill FILE NODE…}, {@code contents FILE NODE…} or {@code api FILE JAR JUNIT_JAR TYPE…}; a node is two ports. */
+    /**
+     * Runs {@code fill FILE NODE…}, {@code contents FILE NODE…} or {@code api FILE JAR JUNIT_JAR TYPE…}. A node is
+     * given by its AMQP and HTTP ports.
+     */
     public static void main(String[] arguments) throws Exception {
         Path file = Path.of(arguments[1]);
         List<String> rest = List.of(arguments).subList(2, arguments.length);
@@ -38,7 +41,10 @@ public final class Recorder {
         return nodes;
     }
 
-    /** Creates the file when the broker is filled, then holds its deliveries until the broker ends. */
+    /**
+     * Fills the broker, creates the file {@code done}, and then keeps its deliveries unacknowledged until the broker
+     * stops.
+     */
     private static void fill(Path done, List<Endpoint> nodes) throws Exception {
         Connection holding = Workload.fill(nodes);
         KeyedWorkload.fill(nodes);

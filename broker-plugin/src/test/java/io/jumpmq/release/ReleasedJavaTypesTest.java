@@ -21,7 +21,7 @@ public class ReleasedJavaTypesTest {
             List.of("io.jumpmq.ring", "io.jumpmq.plugin", "io.jumpmq.junit");
 
     @Test
-    void noTypeEntersTheApiUnlisted() throws Exception {
+    void everyApiTypeIsInTheCheckedInList() throws Exception {
         ReleasedList types = new ReleasedList("java-types.txt");
         apiTypes().forEach(types::add);
 
@@ -33,7 +33,7 @@ public class ReleasedJavaTypesTest {
     }
 
     @Test
-    void exactlyTheApiTypesOfInternalPackagesAreMarked() throws Exception {
+    void exactlyTheApiTypesOfInternalPackagesHaveThePublicApiAnnotation() throws Exception {
         List<String> marked = new ClassFileImporter()
                 .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).importPackages("io.jumpmq").stream()
                         .filter(type -> type.isAnnotatedWith(PublicApi.class))

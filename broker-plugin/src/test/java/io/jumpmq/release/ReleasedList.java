@@ -28,7 +28,7 @@ public final class ReleasedList {
     private static final Path DIRECTORY = Path.of("src/test/resources/releases");
     private static final String INDENT = "  ";
 
-    /** Objects whose keys are not the broker's choice. */
+    /** The JSON objects whose keys are not compared, because clients choose them. */
     private static final Set<String> OPAQUE = Set.of("client_properties");
 
     private final Path file;

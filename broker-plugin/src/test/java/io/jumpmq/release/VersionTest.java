@@ -10,7 +10,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The files that cannot take the version from the root pom repeat it correctly. */
+/**
+ * Checks that the files which repeat the version, because they cannot read it from the root pom, have the same version.
+ */
 class VersionTest {
     private static final String POM_VERSION = "<artifactId>jumpmq</artifactId>\\s*<version>(.+?)<";
     private static final String NEWEST_SECTION = "(?s)\\A.*?^## (\\d\\S+)";

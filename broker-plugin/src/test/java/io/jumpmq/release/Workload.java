@@ -29,7 +29,10 @@ public final class Workload {
     private static final int RING_QUEUES = 6;
     private static final List<String> ELASTIC_QUEUES = List.of("elastic", "elastic-quorum");
 
-    /** Outlasts the recording, so that these messages are pending in the fixture and due when a test opens it. */
+    /**
+     * A message delay that outlasts the recording, so that the messages are pending in the fixture and due when a test
+     * opens it.
+     */
     private static final Duration SHORT_DELAY = Duration.ofSeconds(25);
 
     private static final Duration CENTURY = Duration.ofDays(36_500);
@@ -49,7 +52,7 @@ public final class Workload {
         publish(channel);
         acknowledgeSome(channel);
         fillElasticQueues(channel);
-        // Its confirm comes after the acknowledgements are stored.
+        // The confirm of this message shows that the earlier acknowledgements are stored.
         channel.basicPublish("", "classic", MessageProperties.PERSISTENT_TEXT_PLAIN, "last".getBytes(UTF_8));
         channel.waitForConfirmsOrDie();
         return connection;
@@ -104,7 +107,10 @@ public final class Workload {
         }
     }
 
-    /** Unbinding makes the bucket array depend on its history, so that it cannot be rebuilt from the bindings. */
+    /**
+     * Declares the rings, and changes their bindings and weights. The bucket arrays then depend on their history, and
+     * cannot be rebuilt from the bindings.
+     */
     private static void declareRings(Endpoint node, Channel channel) throws Exception {
         for (String ring : RINGS) {
             channel.exchangeDeclare(ring, "x-consistent-hash", true, false, RING_ARGUMENTS.get(RINGS.indexOf(ring)));
@@ -137,7 +143,7 @@ public final class Workload {
                 channel.basicPublish("", queue, allProperties(i * 7 % 6), body(queue, i));
             }
         }
-        // More than one segment of 4 MB.
+        // Together these bodies exceed one store segment of 4 MB.
         for (String text : List.of("", "a".repeat(3 << 20), "b".repeat(2 << 20), "end")) {
             channel.basicPublish("", "großes", MessageProperties.PERSISTENT_BASIC, text.getBytes(UTF_8));
         }
@@ -156,7 +162,7 @@ public final class Workload {
         }
     }
 
-    /** Of each queue's messages, one is acknowledged and one stays unacknowledged. */
+    /** Fills the elastic queues. In each, one message is acknowledged and one stays unacknowledged. */
     private static void fillElasticQueues(Channel channel) throws Exception {
         for (String queue : ELASTIC_QUEUES) {
             for (int i = 0; i < 12; i++) {

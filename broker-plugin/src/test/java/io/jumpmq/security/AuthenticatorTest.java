@@ -142,7 +142,7 @@ class AuthenticatorTest {
 
     /** RabbitMQ's format: base64 of the salt and of SHA-256 over salt and password. */
     @Test
-    void anExportedHashIsRead() throws Exception {
+    void aPasswordHashExportedByRabbitMqIsAccepted() throws Exception {
         MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
         sha256.update(SALT);
         byte[] hash = sha256.digest("secret".getBytes(UTF_8));

@@ -111,7 +111,7 @@ class PcreSyntaxTest {
                 "(",
                 ")"
             })
-    void syntaxThatPcreOrJavaLacksIsRefused(String pattern) {
+    void syntaxThatPcreOrJavaDoesNotSupportIsRefused(String pattern) {
         assertThatThrownBy(() -> NamePattern.of(pattern)).isInstanceOf(PatternSyntaxException.class);
     }
 }

@@ -36,7 +36,7 @@ class ScopeTest {
     }
 
     @Test
-    void aTopicExchangeNeedsTheRoutingKeyPart() {
+    void aScopeWithoutARoutingKeyPartAllowsNoKeyOnATopicExchange() {
         assertThat(token("write:*/*").allowsTopic("/", "x", Operation.WRITE, "eu.1"))
                 .isFalse();
         Token europe = token("write:*/x/eu.*");

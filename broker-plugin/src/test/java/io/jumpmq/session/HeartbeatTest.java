@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HeartbeatTest {
     @ParameterizedTest
     @ValueSource(longs = {1_000, 1_500, 2_000, 5_000, 60_000})
-    void aHeartbeatIsDueWithinTheIntervalWheneverTheLastWriteWas(long intervalMillis) {
+    void aHeartbeatIsDueBeforeTheIntervalEndsRegardlessOfTheTimeOfTheLastWrite(long intervalMillis) {
         for (long written = 0; written < 1_000; written++) {
             Heartbeat heartbeat = new Heartbeat(written);
             heartbeat.agree(0, intervalMillis);

@@ -33,7 +33,7 @@ public final class WireSamples {
         lines.add("%s %s %08x".formatted(name, ByteBufUtil.hexDump(bytes), results.getValue()));
     }
 
-    /** New samples pass; each recorded one must be unchanged. */
+    /** Checks that each sample recorded in the file is unchanged. Samples that the file lacks are accepted. */
     public void assertAsReleased(String file) throws IOException {
         assertThat(lines).containsAll(Files.readAllLines(Path.of("src/test/resources/releases/wire", file)));
     }
@@ -61,7 +61,7 @@ public final class WireSamples {
         } catch (AmqpException e) {
             return e.reply() + " " + e.getMessage();
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            return e.getClass().getName(); // The text may come from Java or Netty, and no peer receives it.
+            return e.getClass().getName(); // The message may come from Java or Netty, and no peer sees it.
         }
     }
 }

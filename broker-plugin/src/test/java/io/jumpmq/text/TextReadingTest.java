@@ -38,7 +38,7 @@ class TextReadingTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyWayOfSavingGivesTheSameLines(Saved saved) throws IOException {
+    void everyEncodingAndLineEndingGivesTheSameLines(Saved saved) throws IOException {
         List<String> lines = List.of("one", "", "Grüße 😀", "last");
         byte[] content = saved.bytes(String.join("\n", lines) + "\n");
         assertThat(TextFile.of(content).lines()).extracting(TextFile.Line::text).isEqualTo(lines);
@@ -84,7 +84,7 @@ class TextReadingTest {
     }
 
     @Test
-    void filesAndLinesHaveLimits() throws IOException {
+    void filesAndLinesAboveTheSizeLimitAreRefused() throws IOException {
         assertThat(TextFile.read(byteByByte("12345".getBytes(UTF_8)), 5).text()).isEqualTo("12345");
         assertThatThrownBy(() -> TextFile.read(byteByByte("123456".getBytes(UTF_8)), 5))
                 .hasMessageContaining("limit of 5 bytes");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** The test calls each poll itself. */
+/** Tests the reloading of certificate files. The tests call each poll themselves. */
 class CertificateWatchTest {
     private final Logger logger = (Logger) LoggerFactory.getLogger("jumpmq.server");
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Real threads and sockets. On Linux, a byte that is written to a loopback socket can be read when the call returns. */
+/**
+ * Uses real threads and sockets. On Linux, a byte that is written to a loopback socket can be read as soon as the write
+ * returns.
+ */
 @EnabledOnOs(OS.LINUX)
 class FairLoopTest {
     private static final int MAX_TASKS = 100_000;

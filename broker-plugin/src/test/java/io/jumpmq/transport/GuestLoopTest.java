@@ -88,7 +88,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void aRoundEndsOnEveryThreadWithoutAnotherEvent() throws Exception {
+    void idleLoopsEndTheirRoundOnSharedAndSeparateThreads() throws Exception {
         for (boolean shared : List.of(true, false)) {
             share(shared);
             assertThat(loops.settle(1, 30_000)).isTrue();
@@ -96,7 +96,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void aSharedThreadEndsTheRoundAfterTheAnswersOfOtherLoops() throws Exception {
+    void onASharedThreadOtherLoopsAnswerBeforeTheRoundEnds() throws Exception {
         share(true);
         Loop host = loops.loops().get(0);
         List<String> answers = new ArrayList<>();

@@ -3,7 +3,7 @@ package io.jumpmq.transport;
 import io.jumpmq.broker.loop.SteadyClock;
 import java.util.function.Consumer;
 
-/** Loops that keep their own threads, as under load. */
+/** Creates event loops that never share a thread, as under heavy load. */
 public final class SpreadLoops {
     private SpreadLoops() {}
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A client with Java's TLS, connected in memory. */
+/** Tests the acceptor with a client that uses Java's TLS and is connected in memory. */
 @EnabledOnOs(OS.LINUX)
 class TlsAcceptorTest {
     @TempDir
@@ -116,7 +116,7 @@ class TlsAcceptorTest {
             return name((X509Certificate) engine(client).getSession().getPeerCertificates()[0]);
         }
 
-        /** Netty has no public way from a connection to its context. */
+        /** Reads the connection's native context by reflection, because Netty has no public accessor for it. */
         ReferenceCounted nativeContext() throws ReflectiveOperationException {
             Field context = OpenSslSessionContext.class.getDeclaredField("context");
             context.setAccessible(true);
@@ -140,7 +140,7 @@ class TlsAcceptorTest {
 
     @ParameterizedTest
     @CsvSource({"rsa, true", "p256, true", "p384, true", "p521, false", "ed25519, false"})
-    void everyKindOfKeyServesBothVersionsAndReportsJavasNames(String key, boolean boringSsl) throws Exception {
+    void everyKeyTypeWorksWithTls12AndTls13AndCiphersAreReportedByJavaNames(String key, boolean boringSsl) throws Exception {
         try (TlsAcceptor acceptor = new TlsAcceptor(tls(key, ClientCertificate.NOT_REQUESTED))) {
             for (String version : List.of("TLSv1.2", "TLSv1.3")) {
                 try (Pair pair = Pair.connect(acceptor, "rsa", version)) {

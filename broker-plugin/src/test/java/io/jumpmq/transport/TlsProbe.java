@@ -13,7 +13,10 @@ import javax.net.ssl.SSLSocket;
 public final class TlsProbe {
     private TlsProbe() {}
 
-    /** Empty if either side refuses. Under TLS 1.3 a client learns of a refusal only when it reads. */
+    /**
+     * Connects and returns the TLS session, or empty if either side refuses. Under TLS 1.3 a client learns of a refusal
+     * only when it reads.
+     */
     public static Optional<SSLSession> connect(SSLContext client, int port, String version) throws IOException {
         try (SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket("localhost", port)) {
             socket.setSoTimeout(Timeouts.MILLIS);

@@ -56,7 +56,7 @@ class UnreadBytesTest {
     }
 
     @Test
-    void aLongReadIsDecodedInPlaceAfterTheFrameThatItCompletes() {
+    void aLongReadThatCompletesAPartialFrameIsMostlyDecodedWithoutCopying() {
         unread.add(allocator.heapBuffer().writeZero(10));
         unread.decode(in -> {});
         ByteBuf read = allocator.heapBuffer().writeZero(64_000);

@@ -62,7 +62,7 @@ public final class Assignment {
     private final List<Member> members;
     private final Map<String, Integer> indexById = new HashMap<>();
 
-    /** By bucket, an index into {@link #members} or {@link #NONE}. */
+    /** The owner of each bucket, as an index into {@link #members} or {@link #NONE}. */
     private final int[] owners;
 
     /** The owners if there were no overrides. */
@@ -71,7 +71,7 @@ public final class Assignment {
     private final int[] homes;
     private final int[] overrides;
 
-    /** By member, the number of buckets that it owns. */
+    /** The number of buckets that each member owns. */
     private final int[] owned;
 
     private volatile @Nullable RingState<String> table;
@@ -347,7 +347,10 @@ public final class Assignment {
             return new Assignment(moved ? epoch + 1 : epoch, next, result.owners(), result.homes(), kept);
         }
 
-        /** A new member gets its whole share at once, however many buckets have overrides. */
+        /**
+         * Returns the overrides that survive a membership change. An override ends if its bucket gets a new home, so
+         * that a new member gets its whole share at once.
+         */
         private int[] keptOverrides(int[] newIndex, int[] newHomes) {
             int[] kept = renumber(overrides, newIndex);
             int[] oldHomes = renumber(homes, newIndex);

@@ -141,7 +141,10 @@ public final class Balancer {
         return owners;
     }
 
-    /** Tries two takers, because a hot bucket may fit a member of high weight better than the idlest one. */
+    /**
+     * Finds the best move of a bucket away from an overloaded member. It tries two takers, because a hot bucket may fit
+     * a member of high weight better than the idlest one.
+     */
     private Optional<Move> bestMove(Member giver) {
         if (giver.level() <= STOP_LEVEL || giver.buckets.isEmpty()) {
             return Optional.empty();
@@ -156,7 +159,10 @@ public final class Balancer {
         return Collections.min(members.values(), Comparator.comparingDouble(member -> member.levelWith(load)));
     }
 
-    /** The two buckets nearest to the load that would make both levels equal. */
+    /**
+     * Returns the moves of the giver's two buckets whose loads are nearest to the amount that would make both members'
+     * levels equal.
+     */
     private static Stream<Move> candidates(Member giver, Member taker) {
         double load = (giver.load * taker.target - taker.load * giver.target) / (giver.target + taker.target);
         Bucket ideal = new Bucket(0, load);

@@ -34,7 +34,10 @@ public final class Movement<D> {
     /** The counts for buckets that exist in both states and change their owner. */
     private final Map<Pair<D>, Long> handedOver;
 
-    /** For the buckets that exist in only one state. Each exchanges one count with every bucket of the other state. */
+    /**
+     * By destination, the number of buckets that exist in only one of the two states. Each such bucket exchanges one
+     * count with every bucket of the other state.
+     */
     private final Map<@Nullable D, Long> spreadFrom;
 
     private final Map<@Nullable D, Long> spreadTo;

@@ -36,7 +36,10 @@ final class Reassignment {
     /** By member, how many buckets it lacks to reach its quota. */
     private final int[] lacking;
 
-    /** In both arrays, a forgotten member is {@link Assignment#NONE}. Takes ownership of {@code homes}. */
+    /**
+     * Computes the new owners and homes. In both arrays, {@link Assignment#NONE} stands for a forgotten member.
+     * Modifies {@code homes} in place.
+     */
     Reassignment(List<Member> members, int[] formerOwners, int[] homes) {
         this.members = members;
         this.formerOwners = formerOwners;
@@ -47,7 +50,7 @@ final class Reassignment {
         Arrays.fill(owners, NONE);
         for (int bucket = 0; bucket < homes.length; bucket++) {
             if (homes[bucket] == NONE) {
-                homes[bucket] = formerOwners[bucket]; // A bucket borrowed from a forgotten member stays.
+                homes[bucket] = formerOwners[bucket]; // The borrower becomes the home.
             }
         }
         homeCounts = countByMember(homes, members.size());
@@ -150,8 +153,9 @@ final class Reassignment {
     }
 
     /**
-     * An absent member keeps its claim to its buckets. So does a present one that lost a bucket only because its share
-     * is rounded differently while others are absent: otherwise their return would not restore the table.
+     * Whether a member stays the home of buckets that it no longer owns. An absent member does. So does a present one
+     * that lost a bucket only because its share is rounded differently while others are absent: otherwise their return
+     * would not restore the former owners.
      */
     private boolean keepsItsHomes(int member) {
         return !members.get(member).present()

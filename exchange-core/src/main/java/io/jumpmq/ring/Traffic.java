@@ -16,7 +16,9 @@ public final class Traffic {
     private static final int HALF_LIFE_ROUNDS = 24;
     private static final double DECAY = Math.pow(0.5, 1.0 / HALF_LIFE_ROUNDS);
 
-    /** Three standard deviations of the square root of a Poisson count, whatever its mean. */
+    /**
+     * The threshold for an outlier: three standard deviations of the square root of a Poisson count, whatever its mean.
+     */
     private static final double OUTLIER = 1.5;
 
     private static final int OUTLIERS_TO_RESTART = 3;
@@ -25,7 +27,9 @@ public final class Traffic {
     private final float[] shares;
     private final float[] variances;
 
-    /** By bucket, the decayed number of all messages since its average started. */
+    /**
+     * For each bucket, the number of messages (to any bucket) on which its average is based. Older rounds count less.
+     */
     private final float[] samples;
 
     /** By bucket, how many rounds in a row were outliers: positive above its share, negative below. */
@@ -91,7 +95,10 @@ public final class Traffic {
         outliers[bucket] = (byte) (restarts ? 0 : run);
     }
 
-    /** The buckets that have just restarted are up to date. Scales the others, so that all shares add up to 1. */
+    /**
+     * Scales the shares so that they add up to 1. Buckets whose average has just restarted are up to date, and stay
+     * unchanged.
+     */
     private void normalize(float roundMessages) {
         double left = 1;
         double older = 0;

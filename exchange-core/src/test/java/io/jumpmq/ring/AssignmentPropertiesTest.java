@@ -18,7 +18,10 @@ class AssignmentPropertiesTest {
     private static final long SEED = Long.getLong("seed", 20_261_226);
     private static final int RUNS = Integer.getInteger("assignment.runs", 40);
 
-    /** A join or a change of weight; with weight 0 a leave; with weight -1 the member is forgotten. */
+    /**
+     * One membership change. A positive weight is a join or a change of weight, 0 is a leave, and -1 forgets the
+     * member.
+     */
     private record Step(int member, int weight, boolean named) {
         Assignment applyTo(Assignment before, String prefix) {
             String id = prefix + member;
@@ -58,7 +61,7 @@ class AssignmentPropertiesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {16, 97, 1_100})
-    void withoutAbsentMembersAChangeMovesTheMinimum(int buckets) {
+    void withoutAbsentMembersAChangeMovesAsFewBucketsAsPossible(int buckets) {
         forEachChange(buckets, false, (before, after) -> {
             if (totalWeight(after) > 0) {
                 assertThat(after.forEachMove(before, (bucket, from, to) -> {})).isEqualTo(minimum(before, after));
@@ -66,7 +69,10 @@ class AssignmentPropertiesTest {
         });
     }
 
-    /** Each member can keep its share rounded down, and as many as there are spare buckets can keep one more. */
+    /**
+     * The fewest buckets that must move. Each member can keep its share rounded down, and each bucket left over by
+     * rounding lets one member keep one more.
+     */
     private static int minimum(Assignment before, Assignment after) {
         long total = totalWeight(after);
         int spare = after.bucketCount();
@@ -93,7 +99,7 @@ class AssignmentPropertiesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {16, 97, 1_100})
-    void theTableIsAsBeforeOnceAllNamedMembersAreBack(int buckets) {
+    void everyBucketHasItsFormerOwnerOnceAllNamedMembersAreBack(int buckets) {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int run = 0; run < RUNS; run++) {
             Assignment first = Assignment.empty(buckets);
@@ -118,7 +124,7 @@ class AssignmentPropertiesTest {
 
     /** A preview cannot know the ids of future members, and may run on a decoded copy. */
     @Test
-    void aPreviewOnACopyWithOtherIdsEqualsTheChange() {
+    void aDecodedCopyWithOtherMemberIdsMovesTheSameBuckets() {
         new RandomCommands<>(steps(true), steps -> {
                     Assignment real = Assignment.empty(97);
                     Assignment preview = real;

@@ -61,7 +61,7 @@ class AssignmentTest {
     }
 
     @Test
-    void forgettingAnAbsentMemberMovesNothingAndEndsItsClaim() {
+    void forgettingAnAbsentMemberMovesNoBucketAndEndsItsClaimToThem() {
         Assignment absent = named(64, 4).leave("m1", 10).leave("m2", 20);
 
         Assignment after = absent.edit().forgetAbsentSince(10).apply();
@@ -98,7 +98,7 @@ class AssignmentTest {
     }
 
     @Test
-    void oneMemberCanOwnTheLargestTable() {
+    void oneMemberCanOwnTheMaximumNumberOfBuckets() {
         Assignment one = Assignment.empty(Assignment.MAX_BUCKETS).join("a", Ring.MAX_WEIGHT, false);
 
         assertThat(Assignment.decode(one.encode()).table().weights()).containsEntry("a", Assignment.MAX_BUCKETS);

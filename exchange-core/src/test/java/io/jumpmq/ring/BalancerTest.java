@@ -53,7 +53,7 @@ class BalancerTest {
     }
 
     @Test
-    void aBucketAboveAMembersShareGetsAMemberToItself() {
+    void theOwnerOfABucketWithMoreThanAFairShareOfTheLoadOwnsNoOtherBucket() {
         Assignment after = settled(EVEN, steady(100_000), ALL);
         assertThat(after.bucketsOf(after.ownerOf(0))).isOne();
     }

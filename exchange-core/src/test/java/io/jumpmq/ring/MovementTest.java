@@ -73,7 +73,7 @@ class MovementTest {
 
     /** Compares the formula, for small random rings, with the sum of the probabilities of all pairs of buckets. */
     @Test
-    void theClosedFormIsTheSumOverAllPairsOfBuckets() {
+    void theMovementFormulaMatchesTheSumOverAllPairsOfBuckets() {
         SplittableRandom random = new SplittableRandom(7);
         for (int i = 0; i < 3_000; i++) {
             String before = letters(random);

@@ -20,7 +20,7 @@ class RingPlanTest {
     }
 
     @Test
-    void growthComesFirst() {
+    void weightsAreRaisedBeforeOthersAreLowered() {
         Map<String, Integer> wanted = new LinkedHashMap<>();
         wanted.put("q0", 1);
         wanted.put("q1", 0);
@@ -43,7 +43,7 @@ class RingPlanTest {
     }
 
     @Test
-    void planningChangesNothing() {
+    void planningLeavesTheRingUnchanged() {
         Ring<String> ring = ring(3, 1);
         RingState<String> before = ring.state();
         RingPlan.of(before, Map.of("q0", 7));

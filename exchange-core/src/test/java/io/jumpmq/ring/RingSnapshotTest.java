@@ -77,7 +77,7 @@ class RingSnapshotTest {
     }
 
     @Test
-    void everyTruncationIsFound() {
+    void everyTruncatedSnapshotIsRefused() {
         byte[] whole = RingSnapshot.encode(sample(HashAlgorithm.JUMP), TEXT);
         for (int length = 0; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
@@ -94,7 +94,7 @@ class RingSnapshotTest {
     }
 
     @Test
-    void everyFlippedBitIsFound() {
+    void aSnapshotWithAnyFlippedBitIsRefused() {
         byte[] whole = RingSnapshot.encode(sample(HashAlgorithm.JUMP), TEXT);
         for (int bit = 0; bit < whole.length * 8; bit++) {
             byte[] flipped = whole.clone();
@@ -213,7 +213,7 @@ class RingSnapshotTest {
     }
 
     @Test
-    void aDestinationThatTheCodecRefusesIsNamed() {
+    void aCodecsRefusalIsReportedWithItsReasonAndOffset() {
         DestinationCodec<String> picky = new DestinationCodec<>() {
             @Override
             public byte[] encode(String destination) {

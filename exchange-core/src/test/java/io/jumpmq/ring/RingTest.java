@@ -115,7 +115,7 @@ class RingTest {
     }
 
     @Test
-    void commandsDoWhatTheMethodsDo() {
+    void commandsHaveTheSameEffectAsTheCorrespondingMethods() {
         ring.apply(new RingCommand.Bind<>("a", 2));
         ring.apply(new RingCommand.Bind<>("b", 3));
         ring.apply(new RingCommand.Unbind<>("a", 1));
@@ -225,7 +225,7 @@ class RingTest {
 
     /** A deleted queue must not stay in memory for as long as its ring lives. */
     @Test
-    void aRemovedDestinationIsForgotten() {
+    void theRingKeepsNoReferenceToARemovedDestination() {
         Ring<Object> objects = new Ring<>(HashAlgorithm.JUMP);
         objects.bind("stays", 1);
         WeakReference<Object> gone = bindAndRemove(objects, 3);
@@ -246,7 +246,7 @@ class RingTest {
     }
 
     @Test
-    void runsAreReportedAtTheirFullLength() {
+    void consecutiveBucketsOfADestinationAreReportedAsOneRun() {
         ring.bind("a", 2);
         ring.bind("b", 1);
         ring.bind("a", 1_030);

@@ -15,7 +15,7 @@ import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.value.FieldTable;
 import java.util.OptionalLong;
 
-/** The channel's side of a consumer. */
+/** A consumer of a channel. It subscribes to its queue, and receives the deliveries on the connection's loop. */
 final class ChannelConsumer implements Subscriber, Unacked.Source {
     /** Written bytes are reported to the queue in batches of this size, not for each message. */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
@@ -62,8 +62,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private long deliveryCount;
 
     /**
-     * The highest tag that the consumer has acknowledged or discarded. Its application has therefore seen all earlier
-     * deliveries.
+     * The highest delivery tag that the consumer has acknowledged or rejected without requeueing. Its application has
+     * therefore seen all earlier deliveries.
      */
     private long finishedTag;
 
@@ -155,7 +155,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         finishedTag = Math.max(finishedTag, deliveryTag);
     }
 
-    /** Whether this delivery may still have been in the client library's buffer. */
+    /** Whether this delivery may still have been in the client library's buffer, unseen by the application. */
     boolean mayBeUnseen(long deliveryTag) {
         return deliveryTag > finishedTag;
     }

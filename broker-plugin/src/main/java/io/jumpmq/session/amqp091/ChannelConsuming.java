@@ -51,7 +51,7 @@ final class ChannelConsuming {
     /** Deliveries that cannot be written until the client has read earlier output. */
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
-    /** Queues to which deliveries were returned that arrived after the channel had closed. */
+    /** The queues whose deliveries arrived after the channel had closed, and were sent back. */
     private final Set<QueuePort> late = new LinkedHashSet<>();
 
     private int consumerPrefetch;
@@ -62,8 +62,8 @@ final class ChannelConsuming {
 
     private record Waiting(ChannelConsumer consumer, Delivery delivery) {
         /**
-         * The bytes that the connection must account for, because the queue no longer counts an auto-acknowledged
-         * delivery.
+         * The memory to charge to the connection for this delivery. It is 0 unless the delivery is auto-acknowledged,
+         * in which case the queue no longer counts it.
          */
         int heldBytes() {
             return consumer.noAck() ? delivery.message().footprint() : 0;
@@ -423,8 +423,8 @@ final class ChannelConsuming {
     }
 
     /**
-     * Sends the hand-back, and repeats the round trip to any queue whose deliveries were still in flight, until those
-     * are back too.
+     * Returns the consumers and deliveries to their queues. Then waits again for each queue whose deliveries were still
+     * in flight, until those have been returned too.
      */
     private void send(HandBack handBack, Departure departure, Runnable then) {
         if (handBack.isEmpty()) {

@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
  * not count. A basic.get delivery counts only if it was already unsettled when the limit was set.
  */
 final class ChannelPrefetch {
-    /** 0 for no limit. */
+    /** The most unsettled deliveries of the channel; 0 for no limit. */
     private int limit;
 
     /** The number of unsettled deliveries to consumers. */

@@ -107,7 +107,10 @@ final class ChannelPublishing {
         }
     }
 
-    /** A message that arrived during an alarm. Nothing is decoded behind it, so its arguments stay valid. */
+    /**
+     * A message that arrived during an alarm, and waits for its end. Nothing is decoded after it, so the channel's
+     * publish arguments stay valid.
+     */
     private final class ParkedMessage implements PublishGate.Parked {
         private final Message message;
         private Target to;
@@ -219,8 +222,9 @@ final class ChannelPublishing {
     }
 
     /**
-     * Counts a message without a queue, returns it if it is mandatory, and gives the outcome for its confirm. A node that is cut off
-     * cannot know that a message has no queue, so it confirms only one that it has returned.
+     * Handles a message that was routed to no queue: counts it, sends basic.return if it is mandatory, and returns the
+     * outcome for its confirm. A node that is cut off from the cluster may have stale bindings, so it nacks the message
+     * unless it is mandatory.
      */
     private PublishOutcome unroutable(ExchangeRecord exchange, Message message, boolean mandatory) {
         boolean isConfirmed =
@@ -264,7 +268,10 @@ final class ChannelPublishing {
         }
     }
 
-    /** If one of the queues has been deleted, its keys may belong to another now: the current route is added. */
+    /**
+     * Looks up the queues with these names. If one has been deleted, the message is also routed again, because its key
+     * may now belong to another queue.
+     */
     private QueuePort[] named(List<String> names, Message message) {
         Set<QueuePort> queues = names.stream()
                 .map(connection.vhost()::queue)

@@ -112,7 +112,7 @@ final class ChannelSettling {
             onFetched(source, get.noAck(), reply.orThrow(queue));
         });
         Runnable fetch = () -> source.queue().get(loop, get.noAck(), answer);
-        if (queue.isElastic()) { // A deferred acknowledgement still holds its bucket.
+        if (queue.isElastic()) { // Its bucket is held until the acknowledgement arrives.
             connection.ackBarrier().afterSettlements(source.queue(), fetch);
         } else {
             fetch.run();
@@ -179,8 +179,9 @@ final class ChannelSettling {
     }
 
     /**
-     * After basic.cancel, a requeue only hands back a prefetched delivery. The exception is a client that cancels after
-     * a single delivery: it polls, and processes the message afterwards.
+     * Returns the settlement to apply for the one that the client sent. After basic.cancel, a requeue only hands back a
+     * prefetched delivery, and does not count as a failure. The exception is a client that cancels after a single
+     * delivery: it polls, and processes the message afterwards.
      */
     private Settlement meaning(long tag, Unacked delivery, Settlement said) {
         ChannelConsumer consumer = delivery.consumer();
@@ -191,7 +192,10 @@ final class ChannelSettling {
         return !polls && mayBeUnseen(tag, delivery) ? Settlement.RELEASE : said;
     }
 
-    /** Whether the application may never have seen a delivery, in a queue that counts only real failures. */
+    /**
+     * Whether the application may never have seen this delivery, and its queue distinguishes such a return from a
+     * failure.
+     */
     private static boolean mayBeUnseen(long tag, Unacked delivery) {
         ChannelConsumer consumer = delivery.consumer();
         return consumer != null

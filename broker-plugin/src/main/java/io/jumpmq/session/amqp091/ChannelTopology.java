@@ -198,8 +198,9 @@ final class ChannelTopology {
     }
 
     /**
-     * Asks a queue that already existed for its counts. One that does not answer may have been deleting itself, by {@code x-expires} or
-     * auto-delete, so it is declared a second time.
+     * Answers queue.declare once the catalog has handled it. A queue that already existed is asked for its message and
+     * consumer counts. If it does not answer, it may have been deleting itself, by {@code x-expires} or auto-delete, so
+     * it is declared a second time.
      */
     private void onDeclared(
             Command.DeclareQueue command, boolean nowait, Outcome outcome, boolean isFirst, Consumer<Runnable> reply) {

@@ -26,7 +26,10 @@ final class ContentAssembly {
     private static final int HEADER_FIXED = 12;
     private static final byte[] NO_BODY = {};
 
-    /** Once this fraction of a body has arrived, all of it is allocated, so that it is not copied again to grow. */
+    /**
+     * Once one part in this many of a body has arrived, the whole body is allocated, so that the array need not be
+     * copied again.
+     */
     private static final int TRUSTED_PART = 16;
 
     private final MessageSizeLimit sizeLimit;
@@ -154,8 +157,8 @@ final class ContentAssembly {
     }
 
     /**
-     * Without memory for the whole body, the array grows only a little beyond the current read, after which reading
-     * pauses.
+     * Chooses the next size of the body array. If there is no memory for the whole body, the array grows only a little
+     * beyond the bytes received, and reading then pauses.
      */
     private long nextCapacity(long needed) {
         if (!memory.mayReceive(bodySize - body.length)) {

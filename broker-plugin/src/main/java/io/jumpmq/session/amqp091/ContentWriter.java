@@ -95,7 +95,7 @@ final class ContentWriter {
         }
         FieldTable headers = header.headers();
         Map<String, @Nullable Object> changes = new HashMap<>();
-        if (headers.get("BCC") instanceof List) { // Anything else is data, such as an AMQP 1.0 application property.
+        if (headers.get("BCC") instanceof List) { // Otherwise it is user data, for example from AMQP 1.0.
             changes.put("BCC", null);
         }
         for (String name : DeadLetter.INTERNAL_HEADERS) {
@@ -125,7 +125,10 @@ final class ContentWriter {
         return FrameWriter.headerLength(properties) + (first == 0 ? 0 : FrameReader.OVERHEAD + first);
     }
 
-    /** Each further body frame is claimed separately, because the allocator does not pool large buffers. */
+    /**
+     * Writes the header frame and the first body frame into {@code head}. Each further body frame gets its own output
+     * space, because the allocator does not pool large buffers.
+     */
     private void content(ByteBuffer head, byte[] properties, byte[] body) {
         FrameWriter.header(head, number, properties, body.length);
         int max = FrameWriter.payloadMax(connection.frameMax());

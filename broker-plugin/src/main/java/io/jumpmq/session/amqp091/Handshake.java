@@ -36,7 +36,7 @@ sealed interface Handshake extends ConnectionState {
 
         @Override
         public FieldTable properties() {
-            return properties.undecoded(); // A copy, so that the decoded form is not retained here.
+            return properties.undecoded(); // A copy, so that the decoded entries are not retained.
         }
 
         /**
@@ -66,7 +66,7 @@ sealed interface Handshake extends ConnectionState {
     /** The negotiated limits; 0 means no limit. */
     record Tuning(int frameMax, int channelMax) {}
 
-    /** The broker has sent connection.start. */
+    /** The broker has sent connection.start, and waits for connection.start-ok. */
     record AwaitingStartOk(ConnectionMachine machine) implements Handshake {
         @Override
         public boolean owesGoodbye() {

@@ -55,7 +55,10 @@ final class HeldRejects {
         timer = loop.schedule(() -> channel.guarded(HeldRejects::fail).receive(this), MAX_PAUSE_MILLIS);
     }
 
-    /** The client is not stopping the consumer, so the held rejects report failures. */
+    /**
+     * Applies the held rejects as failures, and resumes the consumer. Called when it turns out that the client is not
+     * stopping the consumer.
+     */
     void fail() {
         ChannelConsumer paused = consumer;
         if (paused != null) {
@@ -66,8 +69,9 @@ final class HeldRejects {
     }
 
     /**
-     * The client has cancelled a consumer. Its application had not seen the newest deliveries yet, so a reject still
-     * reports a failure if the client has kept a later delivery and rejected one after that.
+     * Handles basic.cancel. The held rejects of that consumer are released without a failure, because the application
+     * had not seen those deliveries. The exception is a reject that precedes a delivery which the client has kept, if a
+     * still later one was rejected: the application had got past it, so it counts as a failure.
      */
     void onCancel(ChannelConsumer cancelled) {
         if (cancelled != consumer) {

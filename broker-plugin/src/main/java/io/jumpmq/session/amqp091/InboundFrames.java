@@ -10,7 +10,7 @@ import io.netty.buffer.Unpooled;
 
 /** Splits a client's input into frames, and rejects malformed ones. */
 final class InboundFrames {
-    /** Class, weight, body size and property flags. */
+    /** The smallest content header: class, weight, body size and property flags. */
     private static final int MIN_HEADER_BYTES = 14;
 
     private final FrameReader reader = new FrameReader(ConnectionSettings.FRAME_MIN_BYTES);

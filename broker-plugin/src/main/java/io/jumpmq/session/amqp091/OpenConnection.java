@@ -181,7 +181,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
         LastFrames last = new LastFrames(gate(), channels);
         last.read(machine.frames(), in);
         if (wasBlocked) {
-            gate().countDropped(last.incomplete()); // The rest may have waited in the client's socket.
+            gate().countDropped(last.incomplete()); // The alarm may have kept the rest from being sent.
         }
     }
 

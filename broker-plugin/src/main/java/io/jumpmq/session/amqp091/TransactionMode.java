@@ -121,7 +121,7 @@ final class TransactionMode implements ChannelMode {
         private final List<Settle> settled;
         private boolean failed;
 
-        /** Set when the channel has closed. */
+        /** The time limit of this commit, which starts when the channel closes. */
         private Timer timeout = Timer.NONE;
 
         /** Whether a message or settlement may not have reached its queue's node. */

@@ -47,7 +47,10 @@ final class Assembly {
         return whole;
     }
 
-    /** Grows by blocks of an eighth, so that the buffer takes little more than is counted, and is never copied. */
+    /**
+     * Appends a payload. The buffer grows by an eighth at a time, in separate blocks, so that it takes little more
+     * memory than is counted, and is never copied.
+     */
     private static ByteBuf append(ByteBuf message, ByteBuf payload) {
         int missing = payload.readableBytes() - message.writableBytes();
         if (missing > 0) {

@@ -17,7 +17,7 @@ interface ConnectionState extends Stage {
     /** Sends the client the error that closes the connection, if this state allows that. */
     default void explain(AmqpException failure) {}
 
-    /** As {@link #release(Runnable)}, for a state that may have deliveries. */
+    /** Like {@link #release(Runnable)}. The departure decides how unsettled deliveries return to their queues. */
     default void release(Departure departure, Runnable then) {
         release(then);
     }

@@ -94,7 +94,10 @@ final class ConsumingLink implements LinkMachine, Subscriber {
     /** Whether the client has withdrawn its credit while it had unsettled deliveries, as it does before it detaches. */
     private boolean isStopping;
 
-    /** The deliveries that the client has released in this turn. They are not delayed if it stops the link next. */
+    /**
+     * The deliveries that the client has released in this turn. If it stops the link next, they are requeued without a
+     * retry delay.
+     */
     private final List<Unsettled> released = new ArrayList<>(0);
 
     /** The context that is attached to an unsettled Proton delivery. */
@@ -107,8 +110,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
 
         /**
-         * The bytes that the connection must account for, because the queue no longer counts an auto-acknowledged
-         * delivery.
+         * The memory to charge to the connection for this delivery. It is 0 unless the delivery is auto-acknowledged,
+         * in which case the queue no longer counts it.
          */
         int heldBytes() {
             return link.terms.noAck() ? footprint() : 0;
@@ -134,7 +137,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         this.maxMessageSize = MaxMessageSize.of(link);
         this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
-        // A message that may prove too large stays in its queue until it is written.
+        // If the client limits the message size, the queue must keep each message until it is written, because it may
+        // be too large.
         boolean noAck = presettled && !maxMessageSize.isLimited();
         this.terms = new Subscription(
                 link.getName(),

@@ -56,7 +56,10 @@ final class Engine extends TransportImpl {
     /** The same sessions, by the client's channel. A session is entered when its begin is answered. */
     private final @Nullable SessionFlow[] clientSessions;
 
-    /** The begin that {@link #answerBegin} answers, and the incoming window for the answer. */
+    /**
+     * The client's begin frame that {@link #answerBegin} is answering, and the incoming window to announce in the
+     * answer.
+     */
     private @Nullable Begin begin;
 
     private int firstWindow;
@@ -161,7 +164,10 @@ final class Engine extends TransportImpl {
         dispositions.flush();
     }
 
-    /** Announces the incoming windows that have changed. To be called after {@link #flush}, whose flows may have done so. */
+    /**
+     * Announces the incoming windows that have changed. Must be called after {@link #flush}, whose flow frames may
+     * already have announced some.
+     */
     void announceWindows() {
         for (SessionFlow session : sessions.values()) {
             if (session.isFlowDue()) {

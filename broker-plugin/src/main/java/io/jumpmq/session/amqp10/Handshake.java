@@ -176,7 +176,10 @@ sealed interface Handshake extends ConnectionState {
             }
         }
 
-        /** RabbitMQ's libraries take any open for success, and expect a refusal to close the socket without one. */
+        /**
+         * Whether the client is one of RabbitMQ's libraries. They treat any open frame as success, so a refusal must
+         * close the socket without sending one.
+         */
         private static boolean isRabbitMqClient(Open open) {
             return open.getProperties() != null
                     && "RabbitMQ".equals(open.getProperties().get(Symbol.valueOf("product")));

@@ -29,7 +29,10 @@ final class LinkCredit {
     /** The bytes that the queue has delivered and that have not been reported to it as written. */
     private int windowBytes;
 
-    /** Whether the queue may have stopped a drain because its byte window was full, and not because it was empty. */
+    /**
+     * Whether the queue may have stopped delivering during a drain because its window of unwritten bytes was full, and
+     * not because it was empty.
+     */
     private boolean heldUp;
 
     LinkCredit(Sender link, Output queue) {

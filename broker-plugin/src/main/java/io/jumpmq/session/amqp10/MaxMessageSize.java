@@ -9,7 +9,10 @@ import org.apache.qpid.proton.engine.Sender;
 record MaxMessageSize(int bytes) {
     private static final MaxMessageSize UNLIMITED = new MaxMessageSize(Integer.MAX_VALUE);
 
-    /** The field is an unsigned long. Clients say "no limit" by leaving it out, with 0, or with a size that no message has. */
+    /**
+     * Reads a link's max-message-size, an unsigned long. Clients say "no limit" by leaving it out, with 0, or with a
+     * size of 2 GB or more.
+     */
     static MaxMessageSize of(Sender link) {
         UnsignedLong field = link.getRemoteMaxMessageSize();
         long bytes = field == null ? 0 : field.longValue();

@@ -82,7 +82,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     private ByteBuf payload = Unpooled.EMPTY_BUFFER;
 
-    /** The link of that frame, if the frame is a flow. */
+    /** The link of the frame that is being processed, if that frame is a flow. */
     private @Nullable Link flowed;
 
     OpenConnection(ConnectionMachine machine, Mechanism mechanism, Open open, Admission admission) {
@@ -158,7 +158,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         channel = newChannel;
         payload = newPayload;
         if (body instanceof Close close) {
-            // The answer tells the client that its settled messages have arrived.
+            // Answer only after the parked messages are published: the client takes the answer to mean that its
+            // pre-settled messages have arrived.
             gate().afterParked(() -> onClose(close));
         } else if (body instanceof Begin begin) {
             requireMayBegin(begin);
@@ -411,8 +412,9 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     // Closing.
 
     /**
-     * Processes only the transfers. After a detach or an end, a handle may refer to another link, so that session's
-     * later messages are only counted as dropped.
+     * Recovers the messages from the frames that were undecoded when the socket closed; only transfers are processed.
+     * After a detach or an end, a handle may refer to another link, so that session's later messages are only counted
+     * as dropped.
      */
     @Override
     public void onLastBytes(ByteBuf in) {
@@ -476,7 +478,10 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         machine.guard(() -> sessions().forEach(session -> session.onTick(nowMillis)));
     }
 
-    /** Sessions shut their incoming windows while the gate is closed, also before an idle client publishes. */
+    /**
+     * Schedules an update of the sessions' incoming windows. They close while an alarm blocks publishing, even if the
+     * client has not published yet.
+     */
     private void adjustWindows() {
         if (narrowed || gate().isClosed()) {
             flushLater();

@@ -151,7 +151,10 @@ final class PublishingLink implements LinkMachine {
         return assembly.isPartial();
     }
 
-    /** A link without an address is checked with each message. */
+    /**
+     * Checks that the user may still publish to the link's target. A link without a target is checked with each message
+     * instead.
+     */
     @Override
     public void requirePermitted() {
         if (address != null) {
@@ -342,7 +345,7 @@ final class PublishingLink implements LinkMachine {
         return lastHeader;
     }
 
-    /** Sends a direct reply, which is accepted if its requester is still there, on whichever node. */
+    /** Sends a direct reply. The delivery is accepted if the requester is still consuming, on any node. */
     private void reply(Delivery delivery, ExchangeRecord exchange, Message message) {
         ReplyAddresses replies = session.connection().context().broker().replies();
         gate.spend(message, replies);

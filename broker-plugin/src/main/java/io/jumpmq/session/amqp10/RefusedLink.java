@@ -34,7 +34,10 @@ record RefusedLink(SessionMachine session, Link link) implements LinkMachine {
         return delivery.isPartial() && !delivery.isAborted();
     }
 
-    /** The delivery was in flight. A message from the client is released: without an outcome it would look accepted. */
+    /**
+     * Settles a delivery that was in flight when the link closed. A message from the client gets the outcome released,
+     * because without an outcome it would look accepted.
+     */
     @Override
     public void onDelivery(Delivery delivery, ByteBuf payload) {
         if (link instanceof Sender) {

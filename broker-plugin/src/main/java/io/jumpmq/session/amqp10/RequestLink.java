@@ -15,7 +15,10 @@ import org.apache.qpid.proton.amqp.transport.ReceiverSettleMode;
 import org.apache.qpid.proton.engine.Delivery;
 import org.apache.qpid.proton.engine.Receiver;
 
-/** A link with requests to the management node, which answers them in their order over the {@link ResponseLink} of the same name. */
+/**
+ * A link over which a client sends requests to the management node. They are answered in order, over the {@link
+ * ResponseLink} of the same name.
+ */
 final class RequestLink implements LinkMachine {
     /** The number of requests that may be outstanding. */
     private static final int CREDIT = 8;

@@ -7,8 +7,9 @@ import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The delivery ids that a session has used, to make a client's dispositions safe for proton. Proton counts through a range one id
- * at a time: it ignores a range that wraps around, and never finishes one that ends at 2^32-1.
+ * Tracks the delivery ids that a session has used, and splits the client's disposition ranges so that Proton can handle
+ * them. Proton counts through a range one id at a time: it ignores a range that wraps around, and never finishes one
+ * that ends at 2^32-1.
  */
 final class SentDeliveries {
     private static final long TOP_ID = 0xffff_ffffL;
@@ -16,7 +17,7 @@ final class SentDeliveries {
     private long highestId = -1;
     private @Nullable Top top;
 
-    /** The delivery with the id 2^32-1, which has to be settled without proton. */
+    /** The delivery with the id 2^32-1, which must be settled without Proton. */
     record Top(String linkName, Binary tag) {}
 
     /** Records a delivery id. Returns whether it is 2^32-1, in which case the caller must call {@link #wroteTop}. */
@@ -30,9 +31,10 @@ final class SentDeliveries {
     }
 
     /**
-     * Passes on the parts of a range that proton can handle and that have been sent. The disposition is changed for each part.
+     * Passes to Proton the parts of a range that it can handle and whose deliveries have been sent. The disposition is
+     * modified for each part.
      *
-     * @return the top delivery if the range includes it; else null
+     * @return the delivery with the id 2^32-1 if the range includes it; otherwise null
      */
     @Nullable Top split(Disposition range, Consumer<Disposition> proton) {
         long first = range.getFirst().longValue();

@@ -116,7 +116,9 @@ final class SessionFlow {
         flowDue = false;
     }
 
-    /** Whether {@link #flow} has to be written, because no flow of proton's has announced the incoming window. */
+    /**
+     * Whether {@link #flow} must be written, because none of Proton's flow frames has announced the incoming window.
+     */
     boolean isFlowDue() {
         return flowDue;
     }

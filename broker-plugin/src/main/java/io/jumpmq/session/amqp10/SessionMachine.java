@@ -31,9 +31,12 @@ import org.apache.qpid.proton.engine.Sender;
 import org.apache.qpid.proton.engine.Session;
 import org.jspecify.annotations.Nullable;
 
-/** One session of a connection: its links, and what waits to be sent over them. Belongs to its connection's loop. */
+/**
+ * One session of a connection: its links, and the deliveries that wait to be sent over them. Belongs to its
+ * connection's loop.
+ */
 final class SessionMachine {
-    /** The most that is passed to Proton before it must write some of it. Further deliveries wait in this class. */
+    /** The most delivery bytes that Proton may hold unwritten. Further deliveries wait in this class. */
     private static final int MAX_OUTGOING_BYTES = 256 << 10;
 
     private final int number;
@@ -42,7 +45,7 @@ final class SessionMachine {
     private final ChannelCounters counters;
     private final Set<LinkMachine> links = new LinkedHashSet<>();
 
-    /** The handles that the client uses. */
+    /** The link handles that the client has in use. */
     private final BitSet handles = new BitSet();
 
     /**
@@ -152,7 +155,10 @@ final class SessionMachine {
         }
     }
 
-    /** A missing permission ends the whole session, as RabbitMQ's clients expect. */
+    /**
+     * Whether an error ends the whole session and not just a link. A missing permission does, as RabbitMQ's clients
+     * expect.
+     */
     private static boolean endsSession(AmqpException failure) {
         return failure.reply() == ReplyCode.ACCESS_REFUSED;
     }
@@ -294,8 +300,8 @@ final class SessionMachine {
     }
 
     /**
-     * How many transfers the client may send while its connection's gate is closed. A message that has begun is
-     * completed, frame by frame, because a partial message would sustain a memory alarm. A session with management
+     * How many transfers the client may send while an alarm blocks its publishes. A message that has begun may be
+     * completed, frame by frame, because a partial message would prolong a memory alarm. A session with management
      * links and no publishing links is not limited.
      */
     int windowDuringAlarm() {

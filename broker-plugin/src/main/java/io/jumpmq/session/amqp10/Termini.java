@@ -115,7 +115,10 @@ final class Termini {
         return answer(asked, new Target(), capabilities);
     }
 
-    /** No state of a terminus outlives its link, and neither does a dynamic node. */
+    /**
+     * Fills in the fields that sources and targets share. It announces that the terminus expires when the link
+     * detaches, and that a dynamic node is then deleted.
+     */
     private static <T extends Terminus> T answer(T asked, T answer, Symbol[] capabilities) {
         answer.setAddress(asked.getAddress());
         answer.setExpiryPolicy(TerminusExpiryPolicy.LINK_DETACH);

@@ -34,8 +34,9 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to another broker. The client blocks, so it has two threads: a writer for all calls and heartbeats, and a
- * reader that also runs the client's callbacks. This class keeps the plain socket, because only closing that ends every wait.
+ * A shovel's connection to another broker. RabbitMQ's Java client blocks, so the connection has two threads: a writer
+ * for all calls and heartbeats, and a reader that also runs the client's callbacks. This class keeps the plain socket,
+ * because only closing that interrupts every blocked call.
  */
 final class OutgoingConnection {
     /** The class id, weight and body size, which precede the properties in a header frame. */
@@ -46,7 +47,7 @@ final class OutgoingConnection {
     private static final int DEFAULT_HEARTBEAT_SECONDS = 10;
     private static final ThreadFactory THREADS = new DefaultThreadFactory("jumpmq-shovel", true);
 
-    /** Work for the writer. */
+    /** A call to the client library that the writer thread makes. */
     interface Call {
         void run() throws IOException, TimeoutException;
     }
@@ -56,20 +57,24 @@ final class OutgoingConnection {
     private final Consumer<Throwable> onFailure;
     private final ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor(THREADS);
 
-    /** Belongs to the loop. Null until {@link #close}. */
+    /** Completes when the connection has closed; null until {@link #close} is called. Only the loop uses this field. */
     private @Nullable CompletableFuture<?> closed;
 
-    /** Belongs to the writer. */
+    /** The client library's connection. Only the writer thread uses it. */
     private @Nullable Connection connection;
 
-    /** Belongs to the reader. */
+    /** The payload of the latest header frame. Only the reader thread uses it. */
     private byte[] lastHeader = {};
 
-    // Guarded by this.
+    // This object's lock guards these two fields.
     private @Nullable Socket socket;
     private boolean isCut;
 
-    /** @param onFailure called on any thread, also more than once */
+    /**
+     * Creates a connection that is not open yet.
+     *
+     * @param onFailure called on any thread, possibly more than once
+     */
     OutgoingConnection(ShovelUri uri, int maxBodyBytes, Consumer<Throwable> onFailure) {
         this.uri = uri;
         this.maxBodyBytes = maxBodyBytes;
@@ -81,7 +86,7 @@ final class OutgoingConnection {
         return given == 0 ? DEFAULT_TIMEOUT_MILLIS : given;
     }
 
-    /** Has the writer make a call after all earlier ones, unless the connection is closing. */
+    /** Queues a call for the writer thread, unless the connection is closing. Calls run in order. */
     void execute(Call call) {
         if (closed == null) {
             writer.execute(() -> {
@@ -113,7 +118,7 @@ final class OutgoingConnection {
         factory.setRequestedChannelMax(Math.min(number("channel_max", 0), ConnectionFactory.DEFAULT_CHANNEL_MAX));
         factory.setRequestedFrameMax(number("frame_max", 0));
         factory.setMaxInboundMessageBodySize(maxBodyBytes + 1); // The client's limit is exclusive.
-        factory.setHandshakeTimeout(2 * timeoutMillis()); // The client allows half of it for each step.
+        factory.setHandshakeTimeout(2 * timeoutMillis()); // The client allows half of this per step.
         factory.setChannelRpcTimeout(timeoutMillis());
         factory.setAutomaticRecoveryEnabled(false);
         factory.setThreadFactory(THREADS);
@@ -190,7 +195,10 @@ final class OutgoingConnection {
         return Arrays.copyOfRange(lastHeader, HEADER_PREFIX_BYTES, lastHeader.length);
     }
 
-    /** Closes in order after the earlier calls, or cuts the socket if that takes too long. It never completes exceptionally. */
+    /**
+     * Closes the connection after the queued calls have run, or closes the socket if that takes too long. The result
+     * never completes exceptionally.
+     */
     CompletableFuture<?> close() {
         if (closed == null) {
             closed = CompletableFuture.runAsync(this::sayGoodbye, writer)
@@ -219,7 +227,7 @@ final class OutgoingConnection {
         return null;
     }
 
-    /** Notes each header frame before the client decodes it. */
+    /** Keeps the payload of each header frame before the client library decodes it. */
     private final class Frames extends SocketFrameHandler {
         Frames(Socket connected) throws IOException {
             super(connected, null, maxBodyBytes);

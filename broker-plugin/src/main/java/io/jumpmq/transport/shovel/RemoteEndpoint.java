@@ -24,7 +24,10 @@ import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** An end of a shovel that is reached through a connection. It belongs to its worker's loop, which never waits for the network. */
+/**
+ * A shovel's source or destination in a broker that is reached over an AMQP connection. It belongs to its worker's
+ * loop, which never waits for the network.
+ */
 public final class RemoteEndpoint implements Endpoint {
     private final Request request;
     private final Owner owner;
@@ -32,13 +35,17 @@ public final class RemoteEndpoint implements Endpoint {
     private final OutgoingConnection connection;
     private final Timer deadline;
 
-    /** Null until it is open. */
+    /** The open channel and its details; null until the endpoint has connected. */
     private @Nullable Opened opened;
 
     private boolean hasAlarm;
     private boolean isLost;
 
-    /** @param queue empty at a destination that is no queue */
+    /**
+     * The result of connecting.
+     *
+     * @param queue the queue's name; empty if the destination is not a queue
+     */
     private record Opened(Channel channel, String queue, long backlog, String cluster) {}
 
     private RemoteEndpoint(Request request, Owner owner, MessageFormat format, int maxBodyBytes) {
@@ -62,7 +69,7 @@ public final class RemoteEndpoint implements Endpoint {
         return endpoint;
     }
 
-    /** Runs on the writer. */
+    /** Connects, declares the queue if necessary, and opens the channel. Runs on the connection's writer thread. */
     private void connect() throws IOException, TimeoutException {
         Connection client = connection.open("Shovel " + request.shovel().name());
         client.addBlockedListener(reason -> onLoop(() -> setAlarm(true)), () -> onLoop(() -> setAlarm(false)));
@@ -93,7 +100,10 @@ public final class RemoteEndpoint implements Endpoint {
         });
     }
 
-    /** Returns null if it had nothing to declare or count. */
+    /**
+     * Looks up this end's queue, and declares it if it is missing. A source that is an exchange gets a temporary bound
+     * queue. Returns null if there is no queue to declare, and no message count is needed.
+     */
     private AMQP.Queue.@Nullable DeclareOk declare(Connection client) throws IOException, TimeoutException {
         ShovelSettings.End end = request.end();
         String name = end.queue();
@@ -149,7 +159,7 @@ public final class RemoteEndpoint implements Endpoint {
         owner.alarmChanged();
     }
 
-    /** Runs an action on the loop, unless the endpoint is lost or closed by then. Any thread. */
+    /** Runs an action on the loop, unless the endpoint has failed or closed by then. May be called from any thread. */
     void onLoop(Runnable action) {
         request.loop()
                 .submit(
@@ -161,7 +171,7 @@ public final class RemoteEndpoint implements Endpoint {
                         action);
     }
 
-    /** Any thread. */
+    /** Marks the endpoint as failed, and tells its owner. May be called from any thread. */
     void lost(String reason) {
         onLoop(() -> {
             isLost = true;

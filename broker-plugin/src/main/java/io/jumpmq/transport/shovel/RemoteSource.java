@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Consumes from a queue of another broker. The position of each delivery is its delivery tag. */
 final class RemoteSource implements Transfer.Source {
-    /** The prefetch limits only the number of messages, so the reader pauses while those unacknowledged have this footprint. */
+    /**
+     * The reader thread pauses while the unacknowledged messages take this much memory, because the prefetch limits
+     * only their number.
+     */
     private static final int MAX_HELD_BYTES = 2 * Transfer.WINDOW_BYTES;
 
     private final RemoteEndpoint endpoint;
@@ -28,7 +31,7 @@ final class RemoteSource implements Transfer.Source {
     private final String queue;
     private final MessageFormat format;
 
-    /** Guarded by this. */
+    /** The memory of the unacknowledged messages. Guarded by this object's lock. */
     private long heldBytes;
 
     private volatile boolean isStopped;
@@ -60,7 +63,10 @@ final class RemoteSource implements Transfer.Source {
                 tag -> endpoint.lost("queue '" + queue + "' was deleted, or is unavailable")));
     }
 
-    /** Runs on the reader. An exception makes the endpoint fail. */
+    /**
+     * Converts a received message, and passes it to the transfer on the loop. Runs on the reader thread; an exception
+     * makes the endpoint fail.
+     */
     private void receive(Transfer transfer, Envelope envelope, byte[] body) throws InterruptedIOException {
         MessageHeader header = format.header(connection.lastProperties());
         var unused = header.properties(); // Rejects malformed properties before a queue relies on them.
@@ -102,7 +108,7 @@ final class RemoteSource implements Transfer.Source {
         release(delivery.message().footprint());
     }
 
-    /** The other broker requeues the unacknowledged messages when the connection closes. */
+    /** Stops consuming by closing the connection. The other broker then requeues the unacknowledged messages. */
     @Override
     public void stop(List<Delivery> kept, Runnable stopped) {
         isStopped = true;

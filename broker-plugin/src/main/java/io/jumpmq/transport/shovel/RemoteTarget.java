@@ -26,12 +26,16 @@ final class RemoteTarget implements Transfer.Target {
     private final boolean isMandatory;
     private final Function<Delivery, Message> prepare;
 
-    /** By their sequence numbers. */
+    /** The messages that await a confirm, by publish sequence number. */
     private final TreeMap<Long, Sent> unconfirmed = new TreeMap<>();
 
     private long published;
 
-    /** @param prepare gives a message in the format of AMQP 0-9-1 */
+    /**
+     * Creates a target on an open channel.
+     *
+     * @param prepare converts a delivery to a message in the AMQP 0-9-1 format
+     */
     RemoteTarget(
             RemoteEndpoint endpoint,
             OutgoingConnection connection,
@@ -76,7 +80,10 @@ final class RemoteTarget implements Transfer.Target {
         return answers;
     }
 
-    /** A return has no sequence number, so all messages that look the same fail. At worst, some of them arrive twice. */
+    /**
+     * Handles basic.return by failing every unconfirmed message that equals the returned one, because a return has no
+     * sequence number. At worst, some of them arrive twice.
+     */
     private void returned(Return returned) {
         List<Long> numbers = unconfirmed.entrySet().stream()
                 .filter(entry -> isSame(entry.getValue().message, returned))
@@ -94,7 +101,7 @@ final class RemoteTarget implements Transfer.Target {
                 && message.routingKeyText().equals(returned.getRoutingKey());
     }
 
-    /** Properties that the client writes as they are. */
+    /** Already encoded properties, which the client library writes unchanged. */
     private static final class Encoded extends AMQP.BasicProperties {
         private final byte[] bytes;
 
@@ -107,7 +114,7 @@ final class RemoteTarget implements Transfer.Target {
             Frame frame = new Frame(AMQP.FRAME_HEADER, channelNumber);
             DataOutputStream out = frame.getOutputStream();
             out.writeShort(getClassId());
-            out.writeShort(0); // The weight.
+            out.writeShort(0); // The content header's weight field.
             out.writeLong(bodySize);
             out.write(bytes);
             return frame;

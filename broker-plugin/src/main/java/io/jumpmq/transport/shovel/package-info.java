@@ -1,4 +1,4 @@
-/** The ends of shovels in other brokers, on RabbitMQ's Java client. */
+/** The sources and destinations of shovels in other brokers. They use RabbitMQ's Java client. */
 @NullMarked
 package io.jumpmq.transport.shovel;
 

@@ -58,7 +58,7 @@ class AckBarrierTest {
     }
 
     @Test
-    void aPublishFromBeforeTheDeliveryDelaysNothing() {
+    void aPublishMadeBeforeADeliveryDoesNotDeferItsAcknowledgement() {
         ScriptedClient client = new ScriptedClient(nodes.near)
                 .play("> 1 queue.declare queue=in durable=true\n< 1 queue.declare-ok\n"
                         + publish("routing-key=in").repeat(2));
@@ -69,7 +69,7 @@ class AckBarrierTest {
     }
 
     @Test
-    void aGetFromAnElasticQueueWaitsForTheAcknowledgementThatHoldsItsBucket() {
+    void aGetFromAnElasticQueueWaitsForADeferredAcknowledgement() {
         String get = "> 1 basic.get queue=in\n";
         ScriptedClient client = new ScriptedClient(nodes.near)
                 .play("> 1 queue.declare queue=in durable=true arguments={x-elastic: true}\n< 1 queue.declare-ok\n"
@@ -82,7 +82,7 @@ class AckBarrierTest {
     }
 
     @Test
-    void theAcknowledgementOutlastsItsConnection() {
+    void aDeferredAcknowledgementIsAppliedAfterItsConnectionHasClosed() {
         relayWithStalledLink("basic.ack").play("> hang-up");
         nodes.goOn();
         assertThat(figures(nodes.near, "in").ready()).isEqualTo(1);
@@ -90,7 +90,7 @@ class AckBarrierTest {
     }
 
     @Test
-    void theMessageIsRequeuedIfItsCopyIsLostWithALink() {
+    void theMessageIsRequeuedIfABrokenLinkLosesItsRepublishedCopy() {
         relayWithStalledLink("basic.ack");
         nodes.cut();
         assertThat(figures(nodes.far, "far").ready()).isZero();

@@ -43,7 +43,7 @@ class AutoDeleteTest {
     }
 
     @Test
-    void aNonDurableQueueWaitsAMinuteForItsConsumer() {
+    void aNonDurableQueueIsDeletedAMinuteAfterTheLinkToItsConsumerBreaks() {
         consumer(nodes.far, false);
         nodes.cut();
         nodes.near.advance(59_000);
@@ -63,7 +63,7 @@ class AutoDeleteTest {
     }
 
     @Test
-    void aQueueOfAnotherNodeChecksTheConditionsOfItsDeletion() {
+    void deletingARemoteQueueHonoursIfUnusedAndReportsItsMessageCount() {
         consumer(nodes.far, true);
         new ScriptedClient(nodes.near).play("""
                 > 1 queue.delete queue=q if-unused=true

@@ -37,7 +37,7 @@ class BasicFormatTest {
     }
 
     @Test
-    void anEmptyHeaderHasTheDefaults() {
+    void aMessageWithoutPropertiesIsTransientWithPriorityZeroAndNoExpiration() {
         MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.NONE);
         assertThat(header.persistent()).isFalse();
         assertThat(header.mayHaveCopies()).isFalse();

@@ -50,7 +50,7 @@ class ConversationTest {
 
     @ParameterizedTest
     @MethodSource("scripts")
-    void theConversationGoesAsWritten(Path script) throws IOException {
+    void theBrokerSendsTheAnswersThatTheScriptExpects(Path script) throws IOException {
         List<String> lines = lines(script);
         if (URI_OF_BROKER == null) {
             SteppedBroker broker = new SteppedBroker();
@@ -68,7 +68,7 @@ class ConversationTest {
     /** A client sees no difference when all queues run on another node. */
     @ParameterizedTest
     @MethodSource("scripts")
-    void theConversationGoesAsWrittenWithRemoteQueues(Path script) throws IOException {
+    void theBrokerSendsTheSameAnswersWithRemoteQueues(Path script) throws IOException {
         Assumptions.assumeTrue(URI_OF_BROKER == null);
         TwoNodes nodes = TwoNodes.allQueuesFar();
         new Conversation(script.getFileName().toString(), new SteppedPeer(nodes.near)).play(lines(script));
@@ -76,7 +76,10 @@ class ConversationTest {
         assertThat(nodes.failures()).isEmpty();
     }
 
-    /** A real socket. It waits only for expected answers, so an extra answer is detected where the next one is due. */
+    /**
+     * A peer on a real socket. It waits only for expected answers, so an extra answer is detected only when the next
+     * one is expected.
+     */
     private static final class SocketPeer implements Conversation.Peer, AutoCloseable {
 
         private final Socket socket;

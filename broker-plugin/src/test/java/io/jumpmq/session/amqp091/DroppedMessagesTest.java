@@ -88,7 +88,7 @@ class DroppedMessagesTest {
     }
 
     @Test
-    void messagesForAnUnreachableNodeAreCountedAndDeadLettersWait() {
+    void messagesForAnUnreachableNodeCountAsDroppedButDeadLettersAreKept() {
         client.play(deadLettersTo("far"));
         nodes.stall();
         client.play(publish("routing-key=far").repeat(2));
@@ -108,7 +108,7 @@ class DroppedMessagesTest {
     }
 
     @Test
-    void transientMessagesAreCountedAtAShutdown() {
+    void transientMessagesCountAsDroppedAtAShutdown() {
         client.play(declare("q", "")
                 + TO_Q
                 + publish("routing-key=near")
@@ -120,7 +120,7 @@ class DroppedMessagesTest {
     }
 
     @Test
-    void aMessageForAQueueThatItsNodeHasDeletedIsCounted() {
+    void aMessageForAQueueThatItsNodeHasDeletedCountsAsDropped() {
         nodes.delete("far", nodes.far);
         client.play(publish("routing-key=far"));
         nodes.delete("far", nodes.near);

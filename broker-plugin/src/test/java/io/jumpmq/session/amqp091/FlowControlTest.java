@@ -22,7 +22,7 @@ class FlowControlTest {
     private static final int BODY_BYTES = 100_000;
     private static final int PREFETCH = 20;
 
-    /** More messages than fit into a credit window. */
+    /** A number of messages that exceeds a publisher's credit window. */
     private static final int WINDOW = 12;
 
     private final SteppedBroker broker = new SteppedBroker();

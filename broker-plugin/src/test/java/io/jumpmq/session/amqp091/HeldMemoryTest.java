@@ -31,7 +31,7 @@ class HeldMemoryTest {
     private final ConnectionMemory memory = broker.broker().memory().connections();
 
     @Test
-    void anAnnouncedSizeTakesNoMemory() {
+    void announcingABodySizeAllocatesNoMemory() {
         SteppedClient client = connect();
         for (int channel = 2; channel < 10; channel++) {
             int number = channel;
@@ -58,7 +58,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void partialBodiesCountUntilTheyAreComplete() {
+    void partialBodiesCountAsConnectionMemoryUntilTheyAreComplete() {
         SteppedClient client = connect();
         announce(client, 1, 10 * FRAME_BYTES);
         body(client, 1, 9);
@@ -69,7 +69,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void aBodyFrameIsTakenAsItArrivesButPublishedOnlyWithItsEndOctet() {
+    void aBodyFrameIsReadInPartsButPublishedOnlyAfterItsEndOctet() {
         SteppedClient client = connectWithQueue();
         announce(client, 1, FRAME_BYTES);
         beginFrame(client, FRAME_BYTES, FRAME_BYTES / 2);
@@ -84,7 +84,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void aPartOfAnOverlongFrameDoesNotCompleteTheBody() {
+    void aBodyFrameLongerThanTheAnnouncedSizeIsAFrameErrorBeforeItIsComplete() {
         SteppedClient client = connectWithQueue();
         announce(client, 1, FRAME_BYTES);
 
@@ -202,7 +202,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void uploadsThatFinishDuringAnAlarmAreBounded() {
+    void onlyAFewUploadsFinishDuringAnAlarmAndTheRestAfterIt() {
         Map<SteppedClient, Integer> left = framesLeft(beginUploads(30, 30), 29);
         broker.broker().memory().limit(0);
         IntStream.range(0, 300).forEach(second -> sendForASecond(left));
@@ -220,7 +220,7 @@ class HeldMemoryTest {
         return left;
     }
 
-    /** Each client that is not paused sends one frame. */
+    /** Sends one frame from each client that is not paused. */
     private void sendForASecond(Map<SteppedClient, Integer> framesLeft) {
         framesLeft.replaceAll((client, frames) -> {
             if (frames == 0 || client.isPaused()) {
@@ -263,10 +263,10 @@ class HeldMemoryTest {
         assertThat(small.log()).hasSize(1);
     }
 
-    /** The shared memory is the bound in the first case, and the watermark in the second. */
+    /** In the first case the connections' shared memory limits the uploads, and in the second the watermark does. */
     @ParameterizedTest
     @ValueSource(longs = {Long.MAX_VALUE, 2L * LIMIT_BYTES})
-    void slowUploadsLeaveMemoryForASmallerOne(long watermark) {
+    void slowUploadsDoNotPauseAClientWithSmallerMessages(long watermark) {
         broker.broker().memory().limit(watermark);
         Map<SteppedClient, Integer> left = framesLeft(beginUploads(12, 20), 19);
         sendForASecond(left);
@@ -339,7 +339,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void unreadAnswersStopTheInputBehindAnUnreadDelivery() {
+    void tooManyUnreadAnswersSuspendDecodingEvenBehindAnUnreadDelivery() {
         SteppedClient worker = beginWorkers(1).get(0);
         int delivered = worker.written().readableBytes();
         tell(worker, out -> {
@@ -369,7 +369,7 @@ class HeldMemoryTest {
         assertThat(last.readAll()).isOne();
     }
 
-    /** Consumers that read nothing, each with one delivery of 3 MB from the queue q. */
+    /** Creates consumers that read nothing, each with one delivery of 3 MB from the queue q. */
     private List<SteppedClient> beginWorkers(int count) {
         List<SteppedClient> workers = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -430,7 +430,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void headersTakeMemoryAsBodiesDo() {
+    void headersCountTowardsTheMemoryLimitLikeBodies() {
         SteppedClient client = connect();
         tell(client, out -> {
             FrameWriter.method(

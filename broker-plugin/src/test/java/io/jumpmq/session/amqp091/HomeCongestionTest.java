@@ -134,7 +134,7 @@ class HomeCongestionTest {
         assertThat(toFar.isPaused()).isFalse();
     }
 
-    /** Each has its own body, because a link sends a repeated body only once per round. */
+    /** Creates a reply with a new body array, because a link between nodes sends a shared body only once per batch. */
     private static Message newReply() {
         return new Message("", new byte[0], BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[1 << 20]);
     }

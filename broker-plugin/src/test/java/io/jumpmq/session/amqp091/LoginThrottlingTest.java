@@ -57,7 +57,7 @@ class LoginThrottlingTest {
     }
 
     @Test
-    void afterAHundredGuessesEvenTheRightPasswordHasToWaitAndIsRefused() {
+    void afterAHundredWrongPasswordsEvenTheRightOneIsRefusedAfterADelay() {
         guess();
         SteppedClient plain = login("guest", "guest");
         SteppedClient table = login("AMQPLAIN", amqplain("guest", "guest"));
@@ -76,7 +76,7 @@ class LoginThrottlingTest {
     }
 
     @Test
-    void othersAreServedWhileAGuesserWaits() {
+    void otherClientsAreServedWhileAThrottledLoginWaits() {
         guess();
         login("guest", "guest");
         SteppedClient other = login("nobody", "x");

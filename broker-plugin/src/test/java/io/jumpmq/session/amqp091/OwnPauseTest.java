@@ -94,7 +94,7 @@ class OwnPauseTest {
     }
 
     @Test
-    void aClientThatIsPausedForUnreadAnswersMissesNoHeartbeats() {
+    void timePausedForUnreadAnswersDoesNotCountAsMissedHeartbeats() {
         SteppedBroker roomy = new SteppedBroker();
         SteppedClient client = connect(roomy);
         client.readNothing();

@@ -178,7 +178,7 @@ class PublishDuringAlarmTest {
 
     @ParameterizedTest
     @EnumSource
-    void messagesOutliveTheirConnectionInOrder(Setup setup) throws IOException {
+    void blockedMessagesOfAClosedConnectionArePublishedInOrderAfterTheAlarm(Setup setup) throws IOException {
         start(setup);
         limitMemory(0);
         send(out -> {
@@ -203,7 +203,7 @@ class PublishDuringAlarmTest {
 
     @ParameterizedTest
     @EnumSource
-    void messagesThatCannotOutliveTheirConnectionAreCounted(Setup setup) throws IOException {
+    void blockedMessagesThatAreLostWithTheirConnectionCountAsDropped(Setup setup) throws IOException {
         start(setup);
         limitMemory(0);
         send(out -> {
@@ -237,7 +237,7 @@ class PublishDuringAlarmTest {
 
     @ParameterizedTest
     @EnumSource
-    void messagesOfAConnectionThatAnOperatorClosesArePublishedOrCounted(Setup setup) throws IOException {
+    void messagesOfAConnectionThatAnOperatorClosesArePublishedOrCountAsDropped(Setup setup) throws IOException {
         start(setup);
         limitMemory(0);
         SteppedClient client = send(out -> List.of("one", "two", "six").forEach(body -> write(out, "", body)));
@@ -265,7 +265,7 @@ class PublishDuringAlarmTest {
 
     @ParameterizedTest
     @EnumSource
-    void readingAheadIsBoundedAndEndsWithTheAlarmOrTheConnection(Setup setup) throws IOException {
+    void inputBufferedDuringAnAlarmIsLimitedAndFreedWhenTheAlarmOrConnectionEnds(Setup setup) throws IOException {
         start(setup);
         ConnectionMemory memory = entry.broker().memory().connections();
         memory.park(memory.limitBytes() / 4 - 5L * LARGE_BYTES);
@@ -298,7 +298,7 @@ class PublishDuringAlarmTest {
     }
 
     @Test
-    void messagesThatOutliveTheirConnectionsAreBounded() throws IOException {
+    void theMessagesKeptFromClosedConnectionsAreLimited() throws IOException {
         start(Setup.SINGLE_NODE);
         limitMemory(0);
         ConnectionMemory memory = entry.broker().memory().connections();

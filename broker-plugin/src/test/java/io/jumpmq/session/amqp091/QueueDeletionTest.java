@@ -50,7 +50,7 @@ class QueueDeletionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"if-empty=true", "if-unused=true", ""})
-    void aMessageThatArrivesAfterTheCheckIsReturnedAndNacked(String condition) {
+    void aMessageThatArrivesDuringAConditionalDeleteIsReturnedAndNacked(String condition) {
         change("queue.declare queue=q");
         deleter.play("> 1 queue.delete queue=q " + condition);
         other.play(publish("routing-key=q mandatory=true"));
@@ -60,7 +60,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aConsumerThatArrivesAfterTheCheckIsRefused() {
+    void aConsumerThatArrivesDuringAConditionalDeleteIsRefused() {
         change("queue.declare queue=q");
         deleter.play("> 1 queue.delete queue=q if-unused=true");
         other.play("> 1 basic.consume queue=q");
@@ -80,7 +80,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aDeletionInDoubtKeepsTheQueueClosedAndIsRetried() {
+    void aDeletionWithAnUnknownOutcomeKeepsTheQueueClosedAndIsRetried() {
         change("queue.declare queue=q");
         deleter.play("> 1 queue.delete queue=q if-empty=true");
         other.play(publish("routing-key=q"));
@@ -96,7 +96,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void anExpiringQueueConfirmsNothingMore() {
+    void aMessageForAQueueThatIsExpiringIsNacked() {
         change("queue.declare queue=q arguments={x-expires: 1000}");
         broker.advance(1_000);
         other.play(publish("routing-key=q"));
@@ -173,7 +173,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aTransactionFollowsAKeyWhoseQueueWasDeletedBeforeTheCommit() {
+    void aTransactionsMessageIsRoutedAgainIfItsQueueWasDeletedBeforeTheCommit() {
         bindTwoQueues("x-consistent-hash", "1");
         ScriptedClient transaction =
                 new ScriptedClient(broker).play("> 1 tx.select\n< 1 tx.select-ok\n" + publish("exchange=x"));
@@ -205,7 +205,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aDrainedQueueHasNoUnacknowledgedDelivery() {
+    void deletingADrainedQueueFailsWhileADeliveryIsUnacknowledged() {
         change("queue.declare queue=q");
         other.play(publish("routing-key=q") + "< 1 basic.ack\n> 1 basic.get queue=q\n" + content("basic.get-ok"));
         var deletion = new OperatorChannel(broker.broker())

@@ -364,7 +364,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aMessageForSeveralQueuesIsChargedOnceUntilTheyAnswer() {
+    void aMessageInFlightToSeveralQueuesCountsOnceTowardsMemory() {
         nodes.apply("other", nodes.far, nodes.far);
         nodes.apply("other", nodes.far, near);
         near.settle();
@@ -399,7 +399,7 @@ class RemoteQueueTest {
     }
 
     @Test
-    void aClientsAnnotationStaysOnTheMessage() throws IOException {
+    void aMessageRequeuedToARemoteQueueKeepsTheConsumersAnnotation() throws IOException {
         open("cancels");
         play(publish("one"));
         QueuePort port = near.vhost().requireQueue("far").port();

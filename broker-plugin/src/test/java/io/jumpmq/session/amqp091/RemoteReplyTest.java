@@ -59,7 +59,7 @@ class RemoteReplyTest {
     }
 
     @Test
-    void anOperatorsReplyIsRoutedIfItArrives() {
+    void anOperatorsReplyIsReportedAsRoutedOnlyIfItReachesTheRequester() {
         Message reply = BasicFormat.INSTANCE.message("", address.getBytes(UTF_8), MessageProperties.NONE, new byte[0]);
         for (boolean isAwaited : List.of(true, false)) {
             CompletableFuture<Boolean> routed = new OperatorChannel(nodes.near.broker())

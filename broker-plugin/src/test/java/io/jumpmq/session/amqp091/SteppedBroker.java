@@ -32,7 +32,7 @@ final class SteppedBroker {
     private final SimulatedNode node;
     private long connections;
 
-    /** A broker with the virtual host "/" and the user guest. */
+    /** Creates a broker with the virtual host "/" and the user guest. */
     SteppedBroker() {
         this(Long.MAX_VALUE, CONNECTION_BYTES);
     }

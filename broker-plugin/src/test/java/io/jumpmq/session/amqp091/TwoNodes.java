@@ -54,7 +54,11 @@ final class TwoNodes {
         return new Incarnation(NodeId.of(0, place), 3);
     }
 
-    /** @param clients the node to which this broker's clients appear to be connected */
+    /**
+     * Creates one of the two brokers.
+     *
+     * @param clients the node to which this broker's clients appear to be connected
+     */
     private SteppedBroker node(int place, Incarnation clients, SharedCatalog.Member catalog) {
         SteppedBroker node = new SteppedBroker(simulation, clients, catalog, loops -> {
             ClusterQueues queues = new ClusterQueues(

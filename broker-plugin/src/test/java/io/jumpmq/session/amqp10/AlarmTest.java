@@ -62,7 +62,7 @@ class AlarmTest {
     }
 
     @Test
-    void aNewConnectionsFirstMessageWaits() {
+    void aNewConnectionsFirstMessageWaitsForTheAlarmToEnd() {
         raiseAlarm();
         talk = new Conversation(talk.node, 2);
         assertThat(talk.last(Begin.class).getIncomingWindow().intValue()).isZero();
@@ -78,7 +78,7 @@ class AlarmTest {
     }
 
     @Test
-    void inAClusterTheFirstMessageForTheNodeWaitsAndShutsTheWindow() throws Exception {
+    void inAClusterTheWindowClosesOnlyWhenAMessageIsRoutedToTheNodeWithTheAlarm() throws Exception {
         QueuePlacement clustered = new QueuePlacement() {};
         talk = new Conversation(FrameClient.node(Simulation.inOrder(0), Conversation.QUEUE, clustered), 1);
         raiseAlarm();
@@ -187,7 +187,7 @@ class AlarmTest {
     }
 
     @Test
-    void aSettledMessageOutlivesItsLinkAndDelaysTheClose() {
+    void aBlockedPresettledMessageSurvivesADetachAndDelaysTheAnswerToClose() {
         talk.fill(0);
         raiseAlarm();
         Transfer settled = talk.transfer(9);

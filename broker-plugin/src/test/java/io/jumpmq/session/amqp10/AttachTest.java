@@ -125,7 +125,7 @@ class AttachTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/topic/news.*", "/exchange/amq.topic/news.*"})
-    void aSubscriptionKeepsTheAddressThatWasAskedFor(String address) {
+    void theAnswerToAnExchangeSubscriptionRepeatsTheRequestedAddress(String address) {
         attach(address, source -> source.setDistributionMode(Symbol.valueOf("copy")));
         assertThat(talk.last(Attach.class).getSource().getAddress()).isEqualTo(address);
         talk.grant(0, 1);

@@ -83,7 +83,7 @@ class BuffersTest {
     }
 
     @Test
-    void waitingUploadsLeaveMemoryForASmallerOne() throws Exception {
+    void largeUploadsThatWaitForMemoryDoNotBlockASmallerOne() throws Exception {
         Conversation first = new Conversation();
         takeAllBut(3L * FRAMES * FRAME_BYTES, first.node.broker().memory().connections());
         List<Upload> uploads = new ArrayList<>();

@@ -67,7 +67,8 @@ class CreditTest {
         final List<Long> unsettled = new ArrayList<>();
 
         /**
-         * The total number of allowed transfers: the client's own value, and the value that it has sent to the broker.
+         * The end of the session's window, counted in transfers since the begin: as the client knows it, and as it was
+         * last sent to the broker.
          */
         long window = 1 << 20;
 
@@ -251,7 +252,7 @@ class CreditTest {
     }
 
     @Test
-    void noLinkIsSentMoreThanItAllowsAndNoneIsStuck() throws Exception {
+    void noLinkGetsDeliveriesBeyondItsCreditAndNoneStalls() throws Exception {
         for (long seed = 1; seed <= SEEDS; seed++) {
             try {
                 Story story = new Story(seed);

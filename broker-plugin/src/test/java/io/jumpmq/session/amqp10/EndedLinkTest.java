@@ -49,7 +49,7 @@ class EndedLinkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aMessageOverARefusedLinkMayEndOrAbort(boolean aborted) {
+    void theSessionSurvivesAMessageThatIsCompletedOrAbortedOnARefusedLink(boolean aborted) {
         talk.say(FrameClient.publisher(0, "/queues/missing"));
         Transfer transfer = talk.transfer(0);
         transfer.setMore(true);

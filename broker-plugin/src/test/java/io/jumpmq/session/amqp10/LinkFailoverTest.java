@@ -88,7 +88,7 @@ class LinkFailoverTest {
     }
 
     @Test
-    void aDrainThatTheLostLeaderMissedIsServedOnce() {
+    void theNewLeaderCompletesADrainThatTheOldOneMissed() {
         cluster.declareQuorum(QUEUE, Map.of());
         attach();
         publish(0, 2);
@@ -113,7 +113,7 @@ class LinkFailoverTest {
     }
 
     @Test
-    void annotationsFromDuringThePauseReachTheNextConsumer() {
+    void annotationsSentDuringAFailoverReachTheNextConsumer() {
         cluster.declareQuorum(QUEUE, Map.of());
         attach();
         session.grant(CONSUMER, 2);

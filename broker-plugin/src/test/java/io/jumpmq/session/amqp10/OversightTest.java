@@ -65,7 +65,7 @@ class OversightTest {
     }
 
     @Test
-    void nobodyPublishesOrConsumesWithoutPermission() {
+    void publishingAndConsumingWithoutPermissionAreRefused() {
         permit("other", "other");
         client.say(FrameClient.publisher(0, "/exchanges/amq.direct/key"));
         node.settle();
@@ -123,7 +123,7 @@ class OversightTest {
     }
 
     @Test
-    void anOperatorEndsAConnectionAndSaysWhy() {
+    void aClientReceivesTheReasonWhenAnOperatorClosesItsConnection() {
         node.execute(
                 node.loops().get(0),
                 () -> node.loops().get(0).run(() -> client.machine().shutDown("maintenance")));

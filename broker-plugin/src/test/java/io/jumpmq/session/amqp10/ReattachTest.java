@@ -117,7 +117,7 @@ class ReattachTest {
     }
 
     @Test
-    void aConsumersLinkNameIsFreeBeforeItHasAnsweredTheDetach() {
+    void aConsumersLinkNameCanBeReusedBeforeItHasAnsweredTheDetach() {
         say(named(FrameClient.consumer(0, QUEUE, false)));
         say(credit(0));
         Transfer old = deliver();
@@ -147,7 +147,7 @@ class ReattachTest {
     }
 
     @Test
-    void aPublishersLinkNameIsFreeHoweverOftenItWasRefused() {
+    void aPublishersLinkNameCanBeReusedAfterEachRefusal() {
         delete();
         for (int handle = 0; handle < 3; handle++) {
             say(named(FrameClient.publisher(handle, "/queues/" + QUEUE)));
@@ -166,7 +166,7 @@ class ReattachTest {
     }
 
     @Test
-    void theNameOfAnAttachedLinkIsInUse() {
+    void theNameOfAnAttachedLinkCannotBeReused() {
         say(named(FrameClient.consumer(0, QUEUE, false)));
         say(named(FrameClient.consumer(1, QUEUE, false)));
         assertThat(client.hear(End.class).getError().getDescription()).isEqualTo("link name 'L1' is in use");

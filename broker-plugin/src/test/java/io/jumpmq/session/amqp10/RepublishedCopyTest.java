@@ -19,7 +19,7 @@ class RepublishedCopyTest {
 
     @ParameterizedTest(name = "detaches: {0}")
     @ValueSource(booleans = {false, true})
-    void aCopyPassesUntilTheOriginalIsSettledOrReturned(boolean detaches) throws IOException {
+    void aRepublishedCopyIsNotADuplicateUntilTheOriginalIsSettledOrRequeued(boolean detaches) throws IOException {
         Conversation talk = new Conversation();
         Map<String, Object> window = Map.of("deduplication-window", 600_000);
         talk.administer(

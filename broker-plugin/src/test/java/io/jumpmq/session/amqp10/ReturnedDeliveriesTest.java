@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the end of a link means for its deliveries from a queue with delayed retry. */
+/**
+ * How the end of a link affects the failure counts and retry delays of its unsettled deliveries, in a queue with
+ * delayed retry.
+ */
 class ReturnedDeliveriesTest {
     private static final String WORK = "work";
     private static final int LINK = 1;
@@ -164,7 +167,7 @@ class ReturnedDeliveriesTest {
     }
 
     @Test
-    void aRunningLinksReleaseIsDelayedAndAStoppedLinksFailureCounts() {
+    void aReleaseOnARunningLinkStartsADelayAndAFailureOnAStoppedLinkStillCounts() {
         Conversation worker = worker(Map.of());
         worker.settle(0, 0, Released.getInstance());
         worker.grant(LINK, 2);

@@ -109,7 +109,7 @@ class UnsignedFieldsTest {
     }
 
     @Test
-    void aWindowThatShrinksBelowWhatIsInFlightIsShut() {
+    void aWindowSmallerThanTheTransfersInFlightCountsAsClosed() {
         talk.fill(30);
         consume(false, "0");
         talk.say(Conversation.credit(Conversation.window(0, 10), 0, 100));
@@ -122,7 +122,7 @@ class UnsignedFieldsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1L << 31, TOP})
-    void aHugeWindowIsOpen(long window) {
+    void aHugeSessionWindowAllowsDeliveries(long window) {
         talk.fill(30);
         consume(false, "0");
         talk.say(Conversation.credit(Conversation.window(0, 10), 0, 100));
@@ -131,7 +131,7 @@ class UnsignedFieldsTest {
     }
 
     @Test
-    void creditThatShrinksBelowWhatIsInFlightIsZero() {
+    void creditSmallerThanTheDeliveriesInFlightCountsAsZero() {
         talk.fill(30);
         consume(false, "0");
         talk.say(Conversation.credit(Conversation.window(0, 10), 0, 20));
@@ -142,7 +142,7 @@ class UnsignedFieldsTest {
     }
 
     @Test
-    void aConsumerPriorityBeyondTheIntegersIsHigh() {
+    void aConsumerPriorityAboveTheIntRangeCountsAsHighAndNotNegative() {
         talk.fill(0);
         List<Object> priorities = List.of(1, UnsignedInteger.MAX_VALUE);
         for (int handle = 0; handle < priorities.size(); handle++) {
@@ -184,7 +184,7 @@ class UnsignedFieldsTest {
         assertThat(talk.queue().ready()).isEqualTo(1);
     }
 
-    /** Spares the test four billion deliveries. */
+    /** Sets the session's next delivery id, so that the test need not make four billion deliveries. */
     private void skipDeliveryIdsTo(long id) throws Exception {
         Object connection =
                 field(talk.client.machine().getClass().getSuperclass(), "state").get(talk.client.machine());

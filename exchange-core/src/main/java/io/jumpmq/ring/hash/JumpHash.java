@@ -12,7 +12,7 @@ final class JumpHash {
 
     private JumpHash() {}
 
-    /** Expected steps: ln(buckets) + 1. */
+    /** Returns the bucket of a hash, in about ln(buckets) + 1 steps. */
     static int bucket(long hash, int buckets) {
         HashAlgorithm.requireBuckets(buckets);
         long state = hash;

@@ -18,7 +18,7 @@ final class Phash2 {
     static final long EMPTY_LIST = 113427502;
 
     private static final int GOLDEN_RATIO = 0x9e3779b9;
-    /** 13 and 12 times the golden ratio, mod 2³². */
+    /** The initial hash values of a binary and of a float: 13 and 12 times the golden ratio, mod 2³². */
     private static final int BINARY_START = 0x08d12e65;
 
     private static final int FLOAT_START = 0x6a99b4ac;

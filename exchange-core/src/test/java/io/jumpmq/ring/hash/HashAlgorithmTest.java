@@ -53,7 +53,7 @@ class HashAlgorithmTest {
 
     @ParameterizedTest
     @EnumSource
-    void aRangeHashesAsItsCopy(HashAlgorithm algorithm) {
+    void aRangeOfAnArrayHasTheSameHashAsACopyOfIt(HashAlgorithm algorithm) {
         SplittableRandom random = new SplittableRandom(11);
         byte[] bytes = new byte[200];
         random.nextBytes(bytes);
@@ -135,7 +135,7 @@ class HashAlgorithmTest {
 
     /** Random keys almost never produce a quotient that floating point rounds across an integer. */
     @Test
-    void aJumpIsExactAtAndBesideWholeQuotients() {
+    void aJumpIsExactWhenItsQuotientIsAtOrNearAnInteger() {
         for (long divisor = 1; divisor <= 1_000; divisor++) {
             assertThat(JumpHash.jump(divisor, divisor))
                     .as("divisor %d", divisor)

@@ -81,7 +81,7 @@ public final class Amqp10Format implements MessageFormat {
             sections.next();
         }
         if (sections.is(Sections.DELIVERY_ANNOTATIONS)) {
-            sections.skip(); // They are meant only for the next hop, which is this broker.
+            sections.skip(); // Delivery annotations are meant only for the next hop, this broker.
         }
         int kept = sections.start();
         int annotationsMap = NONE;

@@ -41,7 +41,7 @@ public final class Amqp10Header extends MessageHeader {
     private static final int PRIORITY = 2;
     private static final int TIME_TO_LIVE = 4;
 
-    /** Marks a dead letter, which is never delivered with first-acquirer set. */
+    /** The flag that marks a dead letter, which is never delivered with first-acquirer set. */
     private static final int DEAD = 8;
 
     /** The upper bits of the flags hold the body's section type, as an offset from {@link Sections#DATA}. */
@@ -97,7 +97,10 @@ public final class Amqp10Header extends MessageHeader {
         return sections.is(Sections.MESSAGE_ANNOTATIONS) && MapSection.seek(sections.in(), name);
     }
 
-    /** The durable flag that consumers see. It is the publisher's, so a persistent message need not have it. */
+    /**
+     * The durable flag that consumers see. It is the value that the publisher sent, so it may be false for a persistent
+     * message.
+     */
     private boolean durable() {
         return persistent() && !hasAnnotation(encoded(), BrokerAnnotations.DURABLE_OMITTED);
     }
@@ -253,8 +256,8 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * Whether the broker would misread an application property of this name. CC and BCC are data like any other, unless the
-     * annotation x-cc makes routing look at these headers.
+     * Whether an application property must not become a header, because the broker would act on it. CC and BCC are
+     * ordinary data, unless the message has the annotation x-cc, which makes routing read those headers.
      */
     private boolean isReserved(String name) {
         return name.equals(DEATHS_HEADER) || (mayHaveCopies() && ROUTING_HEADERS.contains(name));
@@ -351,7 +354,10 @@ public final class Amqp10Header extends MessageHeader {
                 : null;
     }
 
-    /** Sets an annotation: application properties belong to the bare message, which must not change. */
+    /**
+     * Returns a copy with this value as an annotation. It cannot be an application property, because those belong to
+     * the bare message, which must not change.
+     */
     @Override
     public MessageHeader with(String name, long value) {
         MapSection annotations = new MapSection();
@@ -408,7 +414,11 @@ public final class Amqp10Header extends MessageHeader {
         return with(annotations, names, encoded()[0]);
     }
 
-    /** @param annotations the annotations to add, in place of those named in {@code replaced} */
+    /**
+     * Returns a copy with these flags and further annotations.
+     *
+     * @param annotations the annotations to add, in place of those named in {@code replaced}
+     */
     private Amqp10Header with(MapSection annotations, Set<String> replaced, int flags) {
         Sections sections = new Sections(encoded(), FIXED);
         if (sections.is(Sections.MESSAGE_ANNOTATIONS)) {

@@ -10,7 +10,10 @@ import io.netty.buffer.Unpooled;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The message annotations that the broker writes: those for consumers, and those that only a stored message has. */
+/**
+ * The message annotations that the broker writes. Some are sent to consumers, and others exist only in the stored
+ * message.
+ */
 public final class BrokerAnnotations {
     /** The exchange and routing key with which a message was published. */
     static final String EXCHANGE = "x-exchange";
@@ -23,12 +26,16 @@ public final class BrokerAnnotations {
     static final String DELIVERY_COUNT = "x-delivery-count";
 
     /**
-     * Stored only: the publisher left the field durable out, so the message is persistent but is delivered as not durable. Nodes of
-     * earlier releases would misread a new flag of {@link Amqp10Header}, and they ignore annotations with this prefix.
+     * Marks a stored message whose publisher omitted the durable field: it is persistent, but is delivered as not
+     * durable. Consumers never see this annotation. It is not a flag of {@link Amqp10Header}, because nodes of earlier
+     * releases would misread a new flag, whereas they ignore annotations with this prefix.
      */
     public static final String DURABLE_OMITTED = "x-basic-durable-omitted";
 
-    /** Stored only: how many deliveries of a dead letter had failed in the quorum queue where it died. */
+    /**
+     * How many deliveries of a dead letter had failed in the quorum queue that dead-lettered it. Consumers never see
+     * this annotation.
+     */
     public static final String FAILURES_BEFORE_DEATH = DeadLetter.FAILED_DELIVERIES;
 
     /** The annotations whose stored values are never passed on to a consumer. */

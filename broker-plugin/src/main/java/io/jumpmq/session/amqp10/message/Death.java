@@ -78,7 +78,10 @@ record Death(
                 expiration == null ? null : expiration.toString());
     }
 
-    /** Returns a copy with the latest time of the earlier entry for the same queue and reason, if there is one. */
+    /**
+     * Returns a copy whose {@code lastMillis} comes from the entry in {@code former} with the same queue and reason.
+     * Returns this entry if there is none.
+     */
     Death lastAsIn(List<Death> former) {
         for (Death death : former) {
             if (death.queue.equals(queue) && death.reason.equals(reason)) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * years.
  */
 final class TimeToLive {
-    /** In milliseconds: 49 days. */
+    /** The largest time to live in AMQP 1.0, in milliseconds: about 49 days. */
     static final long MAX = 0xffff_ffffL;
 
     private TimeToLive() {}

@@ -97,7 +97,7 @@ class ManagementNodeTest {
         assertThat(node.failures()).isEmpty();
     }
 
-    // The test's client.
+    // Helpers that send requests and read responses.
 
     private record Response(int status, @Nullable Object body) {
         @SuppressWarnings("unchecked")

@@ -73,7 +73,7 @@ class Amqp10FormatTest {
     }
 
     @Test
-    void omittedFieldsHaveTheDefaults() {
+    void omittedMessageFieldsGetTheirDefaultValues() {
         Amqp10Format.Published published = read(encoded(proton(data(""))));
         assertThat(published.to()).isNull();
         assertThat(published.subject()).isNull();
@@ -97,7 +97,7 @@ class Amqp10FormatTest {
         "durable, 005370c0020141, true, 2",
         "not durable, 005370c0020142, false, 1",
     })
-    void durableIsDeliveredAsSentAndOnlyFalseIsNotStored(String what, String header, boolean stored, int deliveryMode) {
+    void durableIsDeliveredAsSentAndOnlyAnExplicitFalseMakesAMessageTransient(String what, String header, boolean stored, int deliveryMode) {
         Message sent = published(HexFormat.of().parseHex(header + "005375a000"));
         expectDurability(sent, stored, deliveryMode);
         MessageHeader reread = Amqp10Format.INSTANCE.header(sent.header().encoded());

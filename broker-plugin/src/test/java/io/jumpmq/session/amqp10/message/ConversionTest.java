@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @SuppressWarnings("JavaUtilDate") // Proton has no other timestamps.
 class ConversionTest {
     @Test
-    void propertiesBecomeThoseOfAmqp091() {
+    void amqp10PropertiesAreConvertedToAmqp091() {
         MessageProperties properties = properties(published(full()));
         assertThat(properties)
                 .isEqualTo(new MessageProperties(
@@ -173,7 +173,7 @@ class ConversionTest {
     }
 
     @Test
-    void applicationPropertiesCalledCcAndBccAreData() {
+    void applicationPropertiesCalledCcAndBccAreNotRoutingHeaders() {
         Map<String, Object> sent = Map.of("CC", "a@example.org", "BCC", "b@example.org", "x-ccy", "EUR");
         org.apache.qpid.proton.message.Message source = proton(data("body"));
         source.setApplicationProperties(new ApplicationProperties(sent));
@@ -239,7 +239,7 @@ class ConversionTest {
             null);
 
     @Test
-    void propertiesBecomeThoseOfAmqp10() {
+    void amqp091PropertiesAreConvertedToAmqp10() {
         org.apache.qpid.proton.message.Message message = delivered(basic(ALL, "body"));
         assertThat(message.isDurable()).isTrue();
         assertThat(message.getPriority()).isEqualTo((short) 98);
