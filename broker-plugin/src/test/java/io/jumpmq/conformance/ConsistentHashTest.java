@@ -193,7 +193,7 @@ class ConsistentHashTest {
     }
 
     @Test
-    void aHeaderOrAPropertyIsHashedInstead() throws Exception {
+    void aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey() throws Exception {
         for (Map<String, Object> arguments : List.<Map<String, Object>>of(
                 Map.of("hash-header", "key"),
                 Map.of("hash-property", "message_id"),

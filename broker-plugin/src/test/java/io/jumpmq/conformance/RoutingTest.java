@@ -184,7 +184,7 @@ class RoutingTest {
     }
 
     @Test
-    void withAllEveryHeaderMustMatch() throws Exception {
+    void xMatchAllRequiresEveryHeader() throws Exception {
         Map<String, Object> all = Map.of("x-match", "all", "a", 1, "b", 2);
         assertThat(matches(all, Map.of("a", 1, "b", 2))).isTrue();
         assertThat(matches(all, Map.of("a", 1))).isFalse();
@@ -192,7 +192,7 @@ class RoutingTest {
     }
 
     @Test
-    void withAnyOneHeaderIsEnough() throws Exception {
+    void xMatchAnyRequiresOneHeader() throws Exception {
         Map<String, Object> any = Map.of("x-match", "any", "a", 1, "b", 2);
         assertThat(matches(any, Map.of("a", 1))).isTrue();
         assertThat(matches(any, Map.of("a", 9, "b", 2))).isTrue();
@@ -465,7 +465,7 @@ class RoutingTest {
     }
 
     @Test
-    void copiesGoToTheKeysOfCc() throws Exception {
+    void aMessageIsAlsoRoutedByItsCcKeys() throws Exception {
         List<String> queues = List.of(broker.queue(), broker.queue(), broker.queue());
         broker.channel().basicPublish("", queues.get(0), copies("CC", queues.subList(1, 3)), bytes("copy"));
         for (String queue : queues) {

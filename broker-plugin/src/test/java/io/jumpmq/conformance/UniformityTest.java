@@ -75,7 +75,7 @@ class UniformityTest {
     @Test
     @JumpMqOnly("jump is the default here")
     @Tag("slow")
-    void byMessageId() throws Exception {
+    void messageIdsAreSpreadByWeight() throws Exception {
         spreadEvenly(
                 Map.of("hash-property", "message_id"),
                 Integer::toHexString,
@@ -86,7 +86,7 @@ class UniformityTest {
     @Test
     @JumpMqOnly("jump is the default here")
     @Tag("slow")
-    void byCorrelationId() throws Exception {
+    void correlationIdsAreSpreadByWeight() throws Exception {
         spreadEvenly(
                 Map.of("hash-property", "correlation_id"),
                 i -> "request/" + i,
@@ -98,7 +98,7 @@ class UniformityTest {
     @JumpMqOnly("jump is the default here")
     @SuppressWarnings("JavaUtilDate") // The client's API takes only a Date.
     @Tag("slow")
-    void byTimestamp() throws Exception {
+    void timestampsAreSpreadByWeight() throws Exception {
         spreadEvenly(
                 Map.of("hash-property", "timestamp"),
                 i -> String.valueOf(1_700_000_000L + i),

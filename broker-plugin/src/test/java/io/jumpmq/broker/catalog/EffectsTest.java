@@ -286,9 +286,9 @@ class EffectsTest {
 
     private static final Map<String, String> EXCHANGE_ARGUMENTS = Map.of(
             "alternate-exchange", "conformance.RoutingTest#anAlternateExchangeGetsUnroutableMessages",
-            "hash-header", "conformance.ConsistentHashTest#aHeaderOrAPropertyIsHashedInstead",
+            "hash-header", "conformance.ConsistentHashTest#aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey",
             "x-hash-on", "conformance.ConsistentHashTest#argumentAliasesAreAccepted",
-            "hash-property", "conformance.ConsistentHashTest#aHeaderOrAPropertyIsHashedInstead",
+            "hash-property", "conformance.ConsistentHashTest#aHeaderOrAPropertyCanBeHashedInsteadOfTheRoutingKey",
             "hash-algorithm", "conformance.ConsistentHashTest#theRabbitmqAlgorithmPlacesEveryKeyAsRabbitmqDoes",
             "x-algorithm", "conformance.ConsistentHashTest#argumentAliasesAreAccepted");
 
@@ -301,14 +301,14 @@ class EffectsTest {
 
     /** The message properties that the broker acts on. It passes all properties on to consumers. */
     private static final Map<String, String> PROPERTIES = Map.of(
-            "headers", "conformance.RoutingTest#withAllEveryHeaderMustMatch",
+            "headers", "conformance.RoutingTest#xMatchAllRequiresEveryHeader",
             "deliveryMode", "broker.queue.ConfirmTest#transientMessageIsConfirmedAtOnceAndNotStored",
             "priority", "conformance.ConsumerTest#aPriorityQueueServesTheHighestFirst",
-            "correlationId", "conformance.UniformityTest#byCorrelationId",
+            "correlationId", "conformance.UniformityTest#correlationIdsAreSpreadByWeight",
             "replyTo", "conformance.DirectReplyToTest#aReplyComesStraightToTheChannelThatAsked",
             "expiration", "conformance.ExpiryTest#aMessageExpiresByItsOwnExpiration",
-            "messageId", "conformance.UniformityTest#byMessageId",
-            "timestamp", "conformance.UniformityTest#byTimestamp",
+            "messageId", "conformance.UniformityTest#messageIdsAreSpreadByWeight",
+            "timestamp", "conformance.UniformityTest#timestampsAreSpreadByWeight",
             "userId", "conformance.MessageTest#anotherUsersIdIsRefused");
 
     private static final Set<String> CARRIED = Set.of("contentType", "contentEncoding", "type", "appId", "clusterId");
@@ -324,13 +324,13 @@ class EffectsTest {
     }
 
     private static final Map<String, String> HEADERS = Map.of(
-            "CC", "conformance.RoutingTest#copiesGoToTheKeysOfCc",
+            "CC", "conformance.RoutingTest#aMessageIsAlsoRoutedByItsCcKeys",
             "BCC", "conformance.RoutingTest#theBccHeaderIsRemoved",
             "x-death", "conformance.DeadLetterTest#aCycleWithoutARejectionDropsTheMessage",
             "x-delivery-count", "conformance.QuorumQueueTest#*");
 
     private static final Map<String, String> BINDING_ARGUMENTS =
-            Map.of("x-match", "conformance.RoutingTest#withAnyOneHeaderIsEnough");
+            Map.of("x-match", "conformance.RoutingTest#xMatchAnyRequiresOneHeader");
 
     private static final Map<String, String> CONSUMER_ARGUMENTS =
             Map.of("x-priority", "conformance.ConsumerTest#aHigherPriorityIsServedFirst");
