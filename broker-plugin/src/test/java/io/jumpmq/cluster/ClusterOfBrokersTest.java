@@ -417,7 +417,7 @@ class ClusterOfBrokersTest {
         ClusteredNode next = leader == second ? third : second;
         ClusteredNode asked = leader == first ? next : first;
         await(asked.cluster().transferLeadership(next.cluster().self()));
-        cluster.await("he does", 1_000, () -> cluster.leader() == next);
+        cluster.await("the chosen node leads", 1_000, () -> cluster.leader() == next);
     }
 
     @Test
@@ -440,6 +440,6 @@ class ClusterOfBrokersTest {
                     .noneMatch(node -> node.clusterNode().isInMinority());
         }
         second.crash();
-        cluster.await("one of three is one", 15_000, () -> third.clusterNode().isInMinority());
+        cluster.await("the isolated node reports a minority", 15_000, () -> third.clusterNode().isInMinority());
     }
 }

@@ -308,7 +308,7 @@ final class NodesStory extends Story {
                 got(CONSUMING, delivered.deliveryTag(), delivered.redelivered(), content.body());
             } else if (method instanceof Method.ChannelClose) {
                 assertThat(channel)
-                        .as("only who asks a queue may lose his channel")
+                        .as("only a client with a request to a queue may lose its channel")
                         .isNotEqualTo(PUBLISHING);
                 assertThat(isDraining).isFalse();
                 peer.send(channel, new Method.ChannelCloseOk());
