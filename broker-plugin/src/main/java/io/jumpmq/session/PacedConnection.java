@@ -136,9 +136,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
                 decodedBytes,
                 awaitsAlarm()
                         ? 0
-                        : in
-                                .readableBytes()); // Input that is blocked by an alarm is not counted, or it would
-                                                   // prolong the alarm.
+                        : in.readableBytes()); // Input that is blocked by an alarm is not counted, or it would
+        // prolong the alarm.
         tellMemory();
     }
 

@@ -45,7 +45,7 @@ final class BoringSsl {
                 .ciphers(List.of(permitted.getCipherSuites()), SupportedCipherSuiteFilter.INSTANCE)
                 .trustManager(
                         chain) // The server does not use a trust manager, but by default Netty would copy all of Java's
-                               // CAs.
+                // CAs.
                 .build();
         try {
             tryHandshake(server);

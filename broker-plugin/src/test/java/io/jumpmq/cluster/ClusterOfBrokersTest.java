@@ -440,6 +440,9 @@ class ClusterOfBrokersTest {
                     .noneMatch(node -> node.clusterNode().isInMinority());
         }
         second.crash();
-        cluster.await("the isolated node reports a minority", 15_000, () -> third.clusterNode().isInMinority());
+        cluster.await(
+                "the isolated node reports a minority",
+                15_000,
+                () -> third.clusterNode().isInMinority());
     }
 }

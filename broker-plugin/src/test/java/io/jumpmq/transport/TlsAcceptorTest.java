@@ -140,7 +140,8 @@ class TlsAcceptorTest {
 
     @ParameterizedTest
     @CsvSource({"rsa, true", "p256, true", "p384, true", "p521, false", "ed25519, false"})
-    void everyKeyTypeWorksWithTls12AndTls13AndCiphersAreReportedByJavaNames(String key, boolean boringSsl) throws Exception {
+    void everyKeyTypeWorksWithTls12AndTls13AndCiphersAreReportedByJavaNames(String key, boolean boringSsl)
+            throws Exception {
         try (TlsAcceptor acceptor = new TlsAcceptor(tls(key, ClientCertificate.NOT_REQUESTED))) {
             for (String version : List.of("TLSv1.2", "TLSv1.3")) {
                 try (Pair pair = Pair.connect(acceptor, "rsa", version)) {

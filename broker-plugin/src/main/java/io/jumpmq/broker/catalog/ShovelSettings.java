@@ -73,7 +73,24 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
      * @throws AmqpException PRECONDITION_FAILED if a key is missing, invalid, unknown or unsupported
      */
     public static ShovelSettings of(FieldTable value) {
-        return new ShovelKeys(value).settings();
+        ShovelSettings settings = new ShovelKeys(value).settings();
+        if (settings.loopsForever()) {
+            throw Policy.invalid(
+                    "src-queue and dest-queue are the same queue: choose another, or set src-delete-after");
+        }
+        return settings;
+    }
+
+    private boolean loopsForever() {
+        ShovelUri from = source.end().uris().get(0);
+        ShovelUri to = target.end().uris().get(0);
+        return from.isLocal()
+                && to.isLocal()
+                && from.vhost().equals(to.vhost())
+                && source.end().queue() != null
+                && source.end().queue().equals(target.end().queue())
+                && !source.deletesAfterQueueLength()
+                && source.deleteAfterCount().isEmpty();
     }
 
     /** Whether a message that no queue takes is discarded. If a destination queue is missing, the shovel fails instead. */

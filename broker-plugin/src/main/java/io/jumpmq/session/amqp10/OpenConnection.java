@@ -209,7 +209,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         }
         if (body instanceof Attach || body instanceof Detach || body instanceof End) {
             flush(); // Proton skips a reply once its endpoint has closed, and frees a link's name only when its detach
-                     // is written.
+            // is written.
         }
         if (session.isOpen() || body instanceof End) {
             session.guard(() -> {

@@ -82,6 +82,7 @@ class ShovelSettingsTest {
         `src-exchange`: `e`                                | Cannot specify 'src-exchange' and 'src-queue'
         `dest-exchange`: `e`, `dest-queue`: `q`            | Cannot specify 'dest-exchange' and 'dest-queue'
         `ack-mode`: `no-ack`, `src-delete-after`: 1        | Cannot specify 'no-ack'
+        `src-queue`: `q`, `dest-queue`: `q`                | are the same queue
         `ack-mode`: `sometimes`                            | ack-mode must be
         `dest-uri`: null                                   | dest-uri" not found
         `dest-uri`: []                                     | dest-uri must be a URI

@@ -97,7 +97,8 @@ class Amqp10FormatTest {
         "durable, 005370c0020141, true, 2",
         "not durable, 005370c0020142, false, 1",
     })
-    void durableIsDeliveredAsSentAndOnlyAnExplicitFalseMakesAMessageTransient(String what, String header, boolean stored, int deliveryMode) {
+    void durableIsDeliveredAsSentAndOnlyAnExplicitFalseMakesAMessageTransient(
+            String what, String header, boolean stored, int deliveryMode) {
         Message sent = published(HexFormat.of().parseHex(header + "005375a000"));
         expectDurability(sent, stored, deliveryMode);
         MessageHeader reread = Amqp10Format.INSTANCE.header(sent.header().encoded());
