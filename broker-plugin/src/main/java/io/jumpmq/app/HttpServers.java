@@ -70,9 +70,8 @@ final class HttpServers implements AutoCloseable {
         if (local == null) {
             return management.listen(listener.address(), https);
         }
-        local.publish(
-                listener); // Before listening, or a waiting command could reach the port without the secret and be
-        // refused.
+        // Before listening, or a waiting command could reach the port without the secret and be refused.
+        local.publish(listener);
         int port = management.listen(listener.address(), https);
         local.publish(listener.at(port));
         return port;

@@ -104,9 +104,8 @@ public final class JumpMq implements AutoCloseable {
                 Stream.concat(wanted.stream(), settings.http.stream()).toList()) {
             listener.requireFree(); // Fail early, before the node joins its cluster and serves clients.
         }
-        certificates
-                .start(); // Start watching now: the node may wait long for its peers, and its certificate may be the
-        // reason.
+        // Start watching now: the node may wait long for its peers, and its certificate may be the reason.
+        certificates.start();
         RunningBroker started;
         try {
             started = run(wanted);

@@ -66,9 +66,8 @@ final class LiveSettings {
             changed.remove(Options.DISK_FREE.key());
         } else if (key.equals(Options.LOG_DEFAULT_LEVEL.key())) {
             String level = parsed(Options.LOG_DEFAULT_LEVEL, value);
-            LOG.warn(
-                    "Log level set to '{}' at an operator's request",
-                    level); // Logged before the new level can suppress it.
+            // Logged before the new level can suppress it.
+            LOG.warn("Log level set to '{}' at an operator's request", level);
             LogSettings.limit(level);
         } else {
             throw new IllegalArgumentException(

@@ -59,8 +59,8 @@ final class LocalAccess implements AutoCloseable {
             try {
                 Files.deleteIfExists(file);
             } catch (IOException e) {
-                LOG.debug(
-                        "Cannot delete {}: {}", file, e.toString()); // Harmless: the file's secret is no longer valid.
+                // Harmless: the file's secret is no longer valid.
+                LOG.debug("Cannot delete {}: {}", file, e.toString());
             }
         }
     }

@@ -173,9 +173,8 @@ final class RunningBroker implements AutoCloseable {
             node.broker().queues().interruptClients(true);
             shovels.setPaused(true);
             server.pause(reason + "; connect to another node");
-            LOG.info(
-                    "Closing and refusing client connections: {}",
-                    reason); // Logged last, since the log may be on a stalled disk.
+            // Logged last, since the log may be on a stalled disk.
+            LOG.info("Closing and refusing client connections: {}", reason);
         }
 
         @Override

@@ -259,10 +259,8 @@ final class CatalogReplica implements StateMachine {
             outcome = tooLarge == null ? new Outcome.Committed(decision.changes()) : tooLarge;
         } catch (RefusedCommandException e) {
             outcome = new Outcome.Refused(e.index(), e.reason());
-        } catch (
-                RuntimeException
-                        e) { // The evaluation failed before anything changed, and it fails in the same way on every
-                             // node.
+        } catch (RuntimeException e) {
+            // The evaluation failed before anything changed, and it fails in the same way on every node.
             LOG.error(
                     "Internal error while evaluating catalog commands {}",
                     request.batch().commands(),

@@ -236,8 +236,8 @@ class EngineGuard {
         long majority = indices[others.size() - (others.size() + 1) / 2];
         LeaderState leader = engine.state().leaderState();
         if (leader != null && majority > leader.flushedLogIndex()) {
-            new FlushTask(engine)
-                    .run(); // This node is part of the majority, and its entries count only once they are flushed.
+            // This node is part of the majority, and its entries count only once they are flushed.
+            new FlushTask(engine).run();
         }
         return withLastIndex(response, Math.min(response.getLastLogIndex(), majority));
     }

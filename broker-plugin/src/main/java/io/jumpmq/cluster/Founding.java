@@ -55,8 +55,8 @@ final class Founding {
             store.persistSnapshotChunk(part);
         }
         store.flush();
-        store.persistAndFlushInitialGroupMembers(
-                members); // Without this record, the next start founds the cluster again.
+        // Without this record, the next start founds the cluster again.
+        store.persistAndFlushInitialGroupMembers(members);
         return new RestoredRaftState(
                 endpoint,
                 members,

@@ -120,8 +120,8 @@ public final class Settings {
             } catch (IllegalArgumentException e) {
                 String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(text);
                 String problem = (where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage();
-                if (option.equals(
-                        Options.LOOPBACK_USERS)) { // RabbitMQ starts with any word here, and restricts no user.
+                // RabbitMQ starts with any word here, and restricts no user.
+                if (option.equals(Options.LOOPBACK_USERS)) {
                     problems.warning(problem + "; the line is ignored");
                 } else {
                     problems.error(problem);

@@ -132,12 +132,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         decode(in);
         int decodedBytes = offeredBytes - in.readableBytes();
         bytesSinceTick += decodedBytes;
-        memory.decoded(
-                decodedBytes,
-                awaitsAlarm()
-                        ? 0
-                        : in.readableBytes()); // Input that is blocked by an alarm is not counted, or it would
-        // prolong the alarm.
+        // Input that is blocked by an alarm is not counted, or it would prolong the alarm.
+        memory.decoded(decodedBytes, awaitsAlarm() ? 0 : in.readableBytes());
         tellMemory();
     }
 

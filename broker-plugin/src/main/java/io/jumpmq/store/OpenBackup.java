@@ -71,9 +71,8 @@ final class OpenBackup implements Backup {
         requireUnchanged(CATALOG, catalog);
         for (String name : disks.catalog().list()) {
             if (name.equals(IncarnationFile.NAME) || name.equals(LostDataMark.NAME)) {
-                parts.add(part(
-                        CATALOG + "/" + name,
-                        disks.catalog().read(name))); // Copied into memory, because the store may replace the file.
+                // Copied into memory, because the store may replace the file.
+                parts.add(part(CATALOG + "/" + name, disks.catalog().read(name)));
             }
         }
         addManifest(CATALOG, catalog, flushed);

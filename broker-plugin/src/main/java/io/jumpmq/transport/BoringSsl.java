@@ -39,13 +39,12 @@ final class BoringSsl {
             throws SSLException {
         requireSupported(settings, permitted);
         X509Certificate[] chain = (X509Certificate[]) identity.getCertificateChain();
+        // The server does not use a trust manager, but by default Netty would copy all of Java's CAs.
         SslContext server = SslContextBuilder.forServer(identity.getPrivateKey(), chain)
                 .sslProvider(SslProvider.OPENSSL_REFCNT)
                 .protocols(settings.suites().versions())
                 .ciphers(List.of(permitted.getCipherSuites()), SupportedCipherSuiteFilter.INSTANCE)
-                .trustManager(
-                        chain) // The server does not use a trust manager, but by default Netty would copy all of Java's
-                // CAs.
+                .trustManager(chain)
                 .build();
         try {
             tryHandshake(server);

@@ -246,8 +246,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ctx.channel().isWritable() && connection != null) {
             run(connection::onWritable);
             if (unread.size() > 0) {
-                resume(); // Resumes in a later task, because a reply that was written during decoding may have caused
-                // this event.
+                // Resumes in a later task, because a reply that was written during decoding may have caused this event.
+                resume();
             }
         }
     }

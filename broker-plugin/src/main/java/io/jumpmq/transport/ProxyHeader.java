@@ -76,9 +76,8 @@ final class ProxyHeader extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof HAProxyProtocolException) {
-            refuse(
-                    "invalid PROXY protocol header"); // The decoder's message is not logged, because it quotes the
-                                                      // client's bytes.
+            // The decoder's message is not logged, because it quotes the client's bytes.
+            refuse("invalid PROXY protocol header");
         } else {
             ctx.close();
         }

@@ -39,9 +39,8 @@ final class TlsAcceptor implements AutoCloseable {
         String chosen = "BoringSSL";
         try {
             boringSsl = BoringSsl.serverContext(tls.settings(), identity, tls.permitted());
-        } catch (SSLException
-                | LinkageError e) { // An embedding application may supply a native library version that does not match
-            // Netty's.
+        } catch (SSLException | LinkageError e) {
+            // An embedding application may supply a native library version that does not match Netty's.
             chosen = "Java's TLS (" + e.getMessage() + ")";
         }
         if (!chosen.equals(provider)) {

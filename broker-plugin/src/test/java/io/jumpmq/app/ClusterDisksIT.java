@@ -306,9 +306,8 @@ class ClusterDisksIT {
     private static List<Path> consensusFiles(NodeProcess node) throws IOException {
         try (Stream<Path> files = Files.list(node.directory().resolve("consensus"))) {
             List<Path> all = files.sorted().toList();
-            return all.stream()
-                    .filter(file -> !file.equals(all.get(1)))
-                    .toList(); // That file is unused until the next snapshot.
+            // That file is unused until the next snapshot.
+            return all.stream().filter(file -> !file.equals(all.get(1))).toList();
         }
     }
 

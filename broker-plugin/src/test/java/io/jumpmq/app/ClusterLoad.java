@@ -181,10 +181,8 @@ final class ClusterLoad {
                         refused("a nack on " + name);
                         settled(open, tag, multiple).clear();
                     });
-            while (publishes
-                    && channel
-                            .isOpen()) { // Otherwise a publisher that waits for confirms would not notice that its node
-                                         // is gone.
+            // Otherwise a publisher that waits for confirms would not notice that its node is gone.
+            while (publishes && channel.isOpen()) {
                 for (int i = 0; i < BURST && open.size() < MAX_UNCONFIRMED; i++) {
                     int number = next();
                     open.put(channel.getNextPublishSeqNo(), number);
@@ -269,8 +267,8 @@ final class ClusterLoad {
                 try (Connection connection = node.connect()) {
                     new Session(this, connection.createChannel()).run();
                 } catch (Exception e) {
-                    LockSupport.parkNanos(
-                            TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS)); // Its node or the queue's leader is down.
+                    // Its node or the queue's leader is down.
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
                 }
             }
         }

@@ -175,8 +175,8 @@ class HttpsTest {
         Tls tls = Tls.load(lasting.certificate(), lasting.key(), lasting.certificate(), true, true);
         try (JumpMq broker = builder().management(ANY_PORT, tls).start()) {
             SSLParameters parameters = new SSLParameters();
-            parameters.setProtocols(new String[] {"TLSv1.2"
-            }); // With TLS 1.3, a client learns of the refusal too late for a clear error.
+            // With TLS 1.3, a client learns of the refusal too late for a clear error.
+            parameters.setProtocols(new String[] {"TLSv1.2"});
             HttpClient client = HttpClient.newBuilder()
                     .sslContext(lasting.trust())
                     .sslParameters(parameters)

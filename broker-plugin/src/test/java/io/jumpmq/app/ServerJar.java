@@ -36,9 +36,8 @@ public final class ServerJar {
             try {
                 updateArchive();
             } finally {
-                classes = Files.exists(ARCHIVE)
-                        ? "-XX:SharedArchiveFile=" + ARCHIVE
-                        : "-Xshare:auto"; // Not every JVM can create an archive.
+                // Not every JVM can create an archive.
+                classes = Files.exists(ARCHIVE) ? "-XX:SharedArchiveFile=" + ARCHIVE : "-Xshare:auto";
             }
         }
         List<String> command = new ArrayList<>(List.of(

@@ -81,8 +81,8 @@ class SetClockTest {
                 pass(59_000);
                 assertThat(isThere(channel)).isTrue();
                 pass(1_000);
-                await().until(() ->
-                        !isThere(channel)); // A loop reads the time once per turn, and its last turn may still run.
+                // A loop reads the time once per turn, and its last turn may still run.
+                await().until(() -> !isThere(channel));
             }
         }
     }

@@ -426,9 +426,8 @@ final class ClusterStory extends Story {
         cluster.await("the first has its catalog back", 60_000, cluster.nodes().get(0)::hasBegun);
         forgetLost();
         cluster.await("all are the same", 60_000, this::haveConverged);
-        cluster.run(
-                2_000); // This gives the nodes time to compare rings. A status from a half-open link stays until the
-        // link times out.
+        // This gives the nodes time to compare rings. A status from a half-open link stays until the link times out.
+        cluster.run(2_000);
         cluster.await("nobody knows of an alarm", 2 * Links.SILENCE_MILLIS, this::isFreeOfAlarms);
     }
 

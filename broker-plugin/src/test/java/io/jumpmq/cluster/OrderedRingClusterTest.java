@@ -40,8 +40,8 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     private RingClient connect(ClusteredNode node) {
-        RingClient client = new RingClient(
-                node.broker(), 6 * (clients.size() + 1)); // These numbers put all clients on the first loop.
+        // These numbers put all clients on the first loop.
+        RingClient client = new RingClient(node.broker(), 6 * (clients.size() + 1));
         clients.add(client);
         return client;
     }

@@ -215,8 +215,8 @@ final class QueueClient implements SimulatedClient.Listener {
                 || method instanceof Method.TxCommitOk) {
             awaitedAnswers--;
         } else if (method instanceof Method.ChannelClose || method instanceof Method.BasicCancel) {
-            if (!isPurging) { // A failed purge is expected: one that a lost leader may have executed cannot be
-                              // repeated.
+            // A failed purge is expected: one that a lost leader may have executed cannot be repeated.
+            if (!isPurging) {
                 cluster.refused(this, method.toString());
             }
             close();

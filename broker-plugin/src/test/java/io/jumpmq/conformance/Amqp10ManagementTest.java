@@ -54,12 +54,13 @@ class Amqp10ManagementTest {
                     .key("1")
                     .bind();
         }
+        // This changes the queue's weight, and adds no second binding.
         management
                 .binding()
                 .sourceExchange(ring)
                 .destinationQueue(queues.get(0))
                 .key("5")
-                .bind(); // This changes the queue's weight, and adds no second binding.
+                .bind();
 
         Publisher publisher = client.connection().publisherBuilder().build();
         int keys = 200;

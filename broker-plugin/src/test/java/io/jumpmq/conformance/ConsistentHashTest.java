@@ -270,8 +270,8 @@ class ConsistentHashTest {
             for (int i = 0; i < 50; i++) {
                 channel.basicPublish(exchange, "k" + i, true, null, new byte[] {1});
             }
-            if (TestedBroker
-                    .isRabbitMq()) { // RabbitMQ nacks a message that it routes to a queue that is being deleted.
+            // RabbitMQ nacks a message that it routes to a queue that is being deleted.
+            if (TestedBroker.isRabbitMq()) {
                 assertThat(channel.waitForConfirms(Timeouts.MILLIS)).isTrue();
             } else {
                 channel.waitForConfirmsOrDie(Timeouts.MILLIS);

@@ -95,8 +95,8 @@ class ExpiryTest {
         String queue = broker.queue(Map.of("x-message-ttl", 50));
         Channel channel = broker.anotherChannel();
         Inbox inbox = new Inbox(channel);
-        String consumer = channel.basicConsume(
-                queue, false, inbox); // The consumer subscribes first, or the message might expire in the queue.
+        // The consumer subscribes first, or the message might expire in the queue.
+        String consumer = channel.basicConsume(queue, false, inbox);
         broker.publish(queue, "held");
         long tag = inbox.next().getEnvelope().getDeliveryTag();
         channel.basicCancel(consumer);

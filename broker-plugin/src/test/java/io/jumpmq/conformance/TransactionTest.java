@@ -49,8 +49,8 @@ class TransactionTest {
         String queue = broker.bound(exchange, "");
         Channel channel = transactional();
         channel.basicPublish(exchange, "", null, bytes("1"));
-        assertThat(channel.messageCount(queue))
-                .isZero(); // Once this is answered, the broker has processed the publish.
+        // Once this is answered, the broker has processed the publish.
+        assertThat(channel.messageCount(queue)).isZero();
         broker.channel().exchangeDelete(exchange);
         channel.txCommit();
         assertThat(broker.drain(queue, 1)).containsExactly("1");

@@ -38,9 +38,8 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
         if (name.equals("lock") || name.endsWith(SUMMARY) || name.endsWith(".new") || name.endsWith(".tmp")) {
             return only(Outcome.SERVED);
         }
-        if (name.equals("manifest")
-                || name.equals("flushed")
-                || name.equals("node")) { // Each of these files has two copies of its content.
+        // Each of these files has two copies of its content.
+        if (name.equals("manifest") || name.equals("flushed") || name.equals("node")) {
             return switch (damage.kind()) {
                 case REMOVE -> only(Outcome.REFUSED);
                 case FLIP -> only(Outcome.SERVED);

@@ -432,11 +432,8 @@ final class Round {
                 if (!repair.out().contains("permission")) {
                     wrong("a repair gave up guest's permission without naming it; it said " + repair.out());
                 }
-                broker.ask(
-                        "PUT",
-                        "permissions/%2f/guest",
-                        "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}"); // This restores the permissions, as
-                // an operator would.
+                // This restores the permissions, as an operator would.
+                broker.ask("PUT", "permissions/%2f/guest", "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}");
             }
             Contents repaired = Contents.of(broker);
             repaired.faults().forEach(fault -> wrong("after a repair: " + fault));

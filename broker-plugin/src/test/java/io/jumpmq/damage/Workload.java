@@ -183,8 +183,8 @@ final class Workload implements AutoCloseable {
                 continue;
             }
             String key = exchange.isEmpty() ? QUEUES.get(4 + choices.nextInt(3)) : "key-" + choices.nextInt(200);
-            boolean persistent =
-                    key.equals(QUORUM) || choices.nextInt(8) > 0; // In a quorum queue every message is persistent.
+            // In a quorum queue every message is persistent.
+            boolean persistent = key.equals(QUORUM) || choices.nextInt(8) > 0;
             String name = prefix + kind + (persistent ? "" : "-transient-") + i;
             open.put(channel.getNextPublishSeqNo(), name);
             ledger.publish(name).dropped = !persistent;

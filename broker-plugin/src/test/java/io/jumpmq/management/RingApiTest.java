@@ -282,8 +282,9 @@ class RingApiTest {
         assertThat(api.get("rings/%2f/orders/locate?hex=686f74").json().path("bucket"))
                 .isEqualTo(located.path("bucket"));
         set("{\"weights\":{\"q1\":2}}");
+        // Counts restart with each epoch.
         assertThat(api.get("rings/%2f/orders/uniformity").json().path("routed").asInt())
-                .isZero(); // Counts restart with each epoch.
+                .isZero();
     }
 
     @Test

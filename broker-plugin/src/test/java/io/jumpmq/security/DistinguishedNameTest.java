@@ -26,8 +26,8 @@ class DistinguishedNameTest {
     void specialCharactersAreEscaped() {
         assertThat(written("CN=\"a,b+c\\\"d;<e>\\\\\"")).isEqualTo("CN=a\\,b\\+c\\\"d\\;\\<e\\>\\\\");
         assertThat(written("CN=\"#1 = first #\"")).isEqualTo("CN=\\#1 = first #");
-        assertThat(written("CN=#0c03207820"))
-                .isEqualTo("CN=\\ x\\ "); // The value is given in DER, because Java would strip its spaces.
+        // The value is given in DER, because Java would strip its spaces.
+        assertThat(written("CN=#0c03207820")).isEqualTo("CN=\\ x\\ ");
     }
 
     @Test

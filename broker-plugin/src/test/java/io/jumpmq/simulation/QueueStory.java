@@ -423,8 +423,8 @@ final class QueueStory extends Story {
             workers.forEach(this::reopen);
         }
         if (crash || rules.quorum()) {
-            releaseDeadLetters(); // A crash may undo a dead-lettering, and a quorum queue keeps transient messages that
-                                  // its target would not.
+            // A crash may undo a dead-lettering, and a quorum queue keeps transient messages that its target would not.
+            releaseDeadLetters();
         }
         counts.add("dead letters that wait across a restart", waitingDeadLetters());
         if (crash) {
@@ -557,8 +557,8 @@ final class QueueStory extends Story {
     // The comparison.
 
     private void compare() {
-        if (waitingDeadLetters() < 0
-                && !hasDeadLetterRoute) { // Paged-out messages do not expire behind stuck dead letters.
+        // Paged-out messages do not expire behind stuck dead letters.
+        if (waitingDeadLetters() < 0 && !hasDeadLetterRoute) {
             assertThat(figures().ready() + waitingDeadLetters())
                     .as("ready, without the expired")
                     .isEqualTo(model.ready());

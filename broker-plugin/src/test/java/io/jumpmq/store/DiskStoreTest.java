@@ -322,9 +322,9 @@ class DiskStoreTest {
     @Test
     void aMessageLargerThanASegmentWaitsForSpaceAndKeepsItsDeliveryCount() throws IOException {
         Subject subject = new Subject(disk, settings(0), quorum());
+        // The next segment is prepared, but too small.
         await().until(() ->
-                disk.list().stream().filter(name -> name.endsWith(".log")).count()
-                        == 2); // The next segment is prepared, but too small.
+                disk.list().stream().filter(name -> name.endsWith(".log")).count() == 2);
         disk.room(0);
         subject.publish(0, 1, (int) SEGMENT + 1);
         await().until(() -> subject.store.messages().congestion() == Congestion.DISK);

@@ -274,8 +274,8 @@ class ReplicaLogTest {
             log.deleteAll(0, 1);
             log.put(plain(7, 10_000));
         });
-        replica.call(log -> LongStream.range(0, 10)
-                .forEach(i -> log.replace(plain(99, 10_000)))); // A round large enough for the flushing thread.
+        // A round large enough for the flushing thread.
+        replica.call(log -> LongStream.range(0, 10).forEach(i -> log.replace(plain(99, 10_000))));
         replica.settle();
         assertThat(restarted(replica).contents()).containsOnlyKeys(0L, 1L, 2L);
     }

@@ -59,8 +59,8 @@ class RingPropertiesTest {
             if (epoch % 5 == 0) {
                 byte[] snapshot = RingSnapshot.encode(ring.state(), DestinationCodec.TEXT);
                 assertThat(RingSnapshot.decode(snapshot, DestinationCodec.TEXT)).isEqualTo(ring.state());
-                ring = new Ring<>(RingSnapshot.decode(
-                        snapshot, DestinationCodec.TEXT)); // A restored ring must behave like the original.
+                // A restored ring must behave like the original.
+                ring = new Ring<>(RingSnapshot.decode(snapshot, DestinationCodec.TEXT));
             }
             digests.put(ring.state(), digest(ring.state()));
         }

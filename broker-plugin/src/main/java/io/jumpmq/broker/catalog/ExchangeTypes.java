@@ -20,8 +20,8 @@ public final class ExchangeTypes {
 
     ExchangeTypes(Iterable<ExchangeType> types) {
         types.forEach(type -> this.types.put(type.name(), type));
-        this.types.putIfAbsent(
-                DelayedExchange.NAME, new DelayedExchange(this::require)); // An older plugin may provide this type.
+        // An older plugin may provide this type.
+        this.types.putIfAbsent(DelayedExchange.NAME, new DelayedExchange(this::require));
     }
 
     /** All types, sorted by name. */

@@ -52,8 +52,8 @@ final class ForwardCredit {
         void unblock() {
             awaited -= isStalled ? 0 : 1;
             isBlocked = false;
-            isStalled &= loop.nowMillis() - blockedMillis
-                    >= STALL_MILLIS; // The target stays stalled until it grants credit promptly again.
+            // The target stays stalled until it grants credit promptly again.
+            isStalled &= loop.nowMillis() - blockedMillis >= STALL_MILLIS;
             onCredit.run();
         }
     }

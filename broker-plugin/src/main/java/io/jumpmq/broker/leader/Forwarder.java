@@ -148,8 +148,8 @@ final class Forwarder {
 
     private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
         credit.spend(target, message.footprint());
-        long bytes = (target.isHere() ? 1L : 2L)
-                * message.footprint(); // A message for another node also has an encoded copy in the link.
+        // A message for another node also has an encoded copy in the link.
+        long bytes = (target.isHere() ? 1L : 2L) * message.footprint();
         memory.add(bytes);
         target.publish(loop, new Publication(message, 0, 0, retriesRefusal, 1, loop, (publication, outcome) -> {
             memory.add(-bytes);

@@ -146,9 +146,8 @@ final class LocalPublishes {
     private void enqueue(NumberedPublish publish, Stamps.History history) {
         Publication publication = publish.publication();
         history.take(publish.number());
-        Stamp stored = queue.replicas() == null
-                ? null
-                : history.stamp(); // Only a later leader would read the stamp, so a queue without replicas stores none.
+        // Only a later leader would read the stamp, so a queue without replicas stores none.
+        Stamp stored = queue.replicas() == null ? null : history.stamp();
         if (stored != null) {
             saved.taking(history);
         }

@@ -382,8 +382,8 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void requireCredit(Loop from, long consumer, boolean required) {
         sendTo(from, consumer, known -> {
-            known.creditRequired(
-                    required); // The subscriber must learn of the new rule before the first delivery that follows it.
+            // The subscriber must learn of the new rule before the first delivery that follows it.
+            known.creditRequired(required);
             core.requireCredit(known.consumer(), required, loop.nowMillis());
         });
     }

@@ -62,8 +62,8 @@ final class QueueMemory {
      * each piece of the queue's work.
      */
     void update(MessageQueue queue) {
-        boolean isAlarmed = queue.takeMayPageOut()
-                && budget.isSpent(); // When the alarm began, only the messages that were ready then were paged out.
+        // When the alarm began, only the messages that were ready then were paged out.
+        boolean isAlarmed = queue.takeMayPageOut() && budget.isSpent();
         long keep = isAlarmed ? 0 : budget.keepBytes();
         if (isAlarmed || queue.statistics().heldFootprint() > keep) {
             queue.pageOut(keep);

@@ -127,11 +127,8 @@ final class Resumptions {
             } else {
                 mailbox.run(() -> {
                     apply(List.of(resumption));
-                    loop.send(
-                            loop,
-                            roll::resumed,
-                            origin); // This runs in a later call, because an action that waits for all resumptions may
-                    // resign.
+                    // This runs in a later call, because an action that waits for all resumptions may resign.
+                    loop.send(loop, roll::resumed, origin);
                 });
             }
         });

@@ -100,9 +100,8 @@ final class Intake {
                 && !gate.isClosed()
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
-            PublishTicket.accept(
-                    ticket); // With a TTL of 0 it had to be delivered at once or not at all, so it is not stored
-            // either.
+            // With a TTL of 0 it had to be delivered at once or not at all, so it is not stored either.
+            PublishTicket.accept(ticket);
             deadLetters.die(entry, DeathReason.EXPIRED);
         } else {
             store(id, entry, ticket, nowMillis);
@@ -145,12 +144,8 @@ final class Intake {
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
         counters.countRefusal();
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
-            deadLetters.refused(newEntry(
-                    message,
-                    null,
-                    QueueEntry.NEVER,
-                    nowMillis)); // The dead letter gets no stamp, because a stamp would say that the publish was
-            // accepted.
+            // The dead letter gets no stamp, because a stamp would say that the publish was accepted.
+            deadLetters.refused(newEntry(message, null, QueueEntry.NEVER, nowMillis));
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);
         }

@@ -87,8 +87,8 @@ public final class QueueRegistry {
     /** Returns the port of a new queue. */
     public QueuePort declared(QueueRecord queue) {
         QueuePort port = placement.place(queue, this);
-        newestQueue =
-                Math.max(newestQueue, queue.site().id()); // Set last, so a thread that sees the id finds the queue.
+        // Set last, so a thread that sees the id finds the queue.
+        newestQueue = Math.max(newestQueue, queue.site().id());
         return port;
     }
 

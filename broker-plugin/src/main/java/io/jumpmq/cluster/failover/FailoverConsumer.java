@@ -231,8 +231,9 @@ final class FailoverConsumer {
                 owner.resigned(leader);
                 return;
             }
-            if (isAccepted) { // The session was already answered; this was a second subscription, at a leader that
-                              // cannot resume consumers.
+            // The session was already answered; this was a second subscription, at a leader that cannot resume
+            // consumers.
+            if (isAccepted) {
                 if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
                     fail(outcome == ConsumeOutcome.QUEUE_DELETED);
                 }

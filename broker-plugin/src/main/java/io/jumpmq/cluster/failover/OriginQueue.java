@@ -206,8 +206,8 @@ final class OriginQueue {
     void laneLost(NodeId node) {
         Attachment current = attachment;
         if (!route.isReplicated() && route.node().equals(node)) {
-            publishes.fail(
-                    PublishOutcome.UNKNOWN); // Publishes that wait behind a resumption are lost with the link too.
+            // Publishes that wait behind a resumption are lost with the link too.
+            publishes.fail(PublishOutcome.UNKNOWN);
 
             giveUp();
         } else if (current != null && current.route.node().equals(node)) {

@@ -228,10 +228,8 @@ final class Settlements {
             owner.checkpointSoon();
         } else if (!isCheckpointDue) {
             isCheckpointDue = true;
-            owner.loop.send(
-                    owner.loop,
-                    Settlements::checkpoint,
-                    this); // This runs after the other settlements of the same transaction.
+            // This runs after the other settlements of the same transaction.
+            owner.loop.send(owner.loop, Settlements::checkpoint, this);
         }
     }
 

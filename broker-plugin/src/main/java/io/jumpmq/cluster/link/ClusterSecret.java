@@ -102,8 +102,8 @@ public final class ClusterSecret {
         byte[] random = new byte[NEW_BYTES];
         new SecureRandom().nextBytes(random);
         Path directory = Files.createDirectories(file.toAbsolutePath().getParent());
-        Path whole = Files.createTempFile(
-                directory, ".secret", ""); // This file has mode 600 on file systems with POSIX permissions.
+        // This file has mode 600 on file systems with POSIX permissions.
+        Path whole = Files.createTempFile(directory, ".secret", "");
         try {
             Files.writeString(whole, HexFormat.of().formatHex(random) + "\n", StandardOpenOption.SYNC);
             Files.createLink(file, whole);

@@ -100,11 +100,8 @@ final class LinkMachine {
 
     /** Sends a heartbeat and checks the timeouts. It is called about every {@value #TICK_MILLIS} ms. */
     void onTick(long nowMillis) {
-        heardMillis += Math.max(
-                0,
-                nowMillis
-                        - tickedMillis
-                        - TICK_MILLIS); // A pause of this process must not count as the peer's silence.
+        // A pause of this process must not count as the peer's silence.
+        heardMillis += Math.max(0, nowMillis - tickedMillis - TICK_MILLIS);
         tickedMillis = nowMillis;
         try {
             if (nowMillis - heardMillis >= Links.SILENCE_MILLIS) {

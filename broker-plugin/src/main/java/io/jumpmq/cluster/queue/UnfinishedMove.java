@@ -74,8 +74,8 @@ final class UnfinishedMove implements Subscriber {
         }
         if (!isClosed && move.isLastStep() && isEmpty()) {
             isClosed = true;
-            source.resign(); // The source is about to be deleted, so it must not confirm a publish of a node that is
-            // behind.
+            // The source is about to be deleted, so it must not confirm a publish of a node that is behind.
+            source.resign();
         }
         if (!isProposing && (isClosed || !move.isLastStep())) {
             isProposing = true;

@@ -45,10 +45,8 @@ final class ReplicatingLog implements MessageLog {
 
     void replicate(boolean on) {
         if (on && !isReplicating && lastPersistent >= 0) {
-            leadership
-                    .safety()
-                    .appendedUpTo(
-                            lastPersistent); // The local store's result no longer decides whether the message is safe.
+            // The local store's result no longer decides whether the message is safe.
+            leadership.safety().appendedUpTo(lastPersistent);
         }
         isReplicating = on;
     }

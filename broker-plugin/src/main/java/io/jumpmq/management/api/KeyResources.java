@@ -126,8 +126,8 @@ final class KeyResources {
                     0);
             vhost.routeOrDrop(exchange, letter.message(), routing);
         }
-        return routing.queues().size() > 0
-                || settings.deadLettersAtLeastOnce(); // At-least-once dead lettering waits for a target.
+        // At-least-once dead lettering waits for a target.
+        return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce();
     }
 
     private void carryOut(QueueRecord queue, Action action, byte[] key, long position) {

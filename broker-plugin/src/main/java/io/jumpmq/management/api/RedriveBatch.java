@@ -85,10 +85,8 @@ final class RedriveBatch {
 
     Map<String, @Nullable Object> run() {
         Browsed page = leaders.browse(source, Math.max(0, cursor.number("next", 0)));
-        long end = Math.min(
-                page.end(),
-                cursor.number(
-                        "end", Long.MAX_VALUE)); // Messages that are dead-lettered again come after this position.
+        // Messages that are dead-lettered again come after this position.
+        long end = Math.min(page.end(), cursor.number("end", Long.MAX_VALUE));
         long deadline = node.clock().nowMillis() + MAX_MILLIS;
         next = page.next();
         for (LogListener.Stored stored : page.messages()) {

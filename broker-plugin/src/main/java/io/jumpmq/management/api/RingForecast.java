@@ -126,8 +126,8 @@ public final class RingForecast<D> {
     /** The paused keys that leave their queues. A key without a hash may be any of those that its queue loses. */
     List<Map<String, @Nullable Object>> movedPausedKeys() {
         List<Map<String, @Nullable Object>> moved = new ArrayList<>();
-        Map<JsonNode, Boolean> withoutHash =
-                new HashMap<>(); // Cached by the key's destinations, because each result walks all flows.
+        // Cached by the key's destinations, because each result walks all flows.
+        Map<JsonNode, Boolean> withoutHash = new HashMap<>();
         for (JsonNode paused : status.path(RingPauses.FIELD)) {
             boolean isCertain = paused.hasNonNull("hash");
             D to = isCertain ? change.after().destinationOf(hash(paused)) : null;

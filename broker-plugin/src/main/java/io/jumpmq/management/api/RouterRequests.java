@@ -38,9 +38,9 @@ final class RouterRequests {
         return reply.thenApply(answer -> {
                     silent.remove(router);
                     return answer;
+                    // A timeout must not cancel the step above, since a late reply also shows that the router responds.
                 })
-                .copy() // A timeout must not cancel the step above, since a late reply also shows that the router
-                // responds.
+                .copy()
                 .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {

@@ -208,8 +208,9 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "no session on channel " + channel);
         }
         if (body instanceof Attach || body instanceof Detach || body instanceof End) {
-            flush(); // Proton skips a reply once its endpoint has closed, and frees a link's name only when its detach
-            // is written.
+            // Proton skips a reply once its endpoint has closed, and frees a link's name only when its detach is
+            // written.
+            flush();
         }
         if (session.isOpen() || body instanceof End) {
             session.guard(() -> {

@@ -127,8 +127,8 @@ public final class FileDisk implements Disk {
                 }
                 change(() -> Files.move(file, reused, StandardCopyOption.ATOMIC_MOVE));
             }
-            change(() ->
-                    Directories.flushName(reused)); // After a crash, the old name must not lead to the new content.
+            // After a crash, the old name must not lead to the new content.
+            change(() -> Directories.flushName(reused));
         } catch (IOException e) {
             throw FileFailure.of(file, "reused", e);
         }

@@ -31,8 +31,8 @@ public final class SlotReader {
 
     private final Records records = new Records();
     private final Map<Integer, MessageFormat> formats;
-    private ByteBuffer window =
-            ByteBuffer.allocate(0); // Allocated lazily, because most brokers never read a message back.
+    // Allocated lazily, because most brokers never read a message back.
+    private ByteBuffer window = ByteBuffer.allocate(0);
 
     /** Creates a reader for state records and messages in these formats. Other messages count as unreadable. */
     public SlotReader(List<MessageFormat> formats) {

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 
 class SteadyClockTest {
     private final AtomicLong wall = new AtomicLong(1_700_000_000_000L);
-    private final AtomicLong nanos =
-            new AtomicLong(Long.MAX_VALUE - 5); // System.nanoTime may start at any value, and may overflow.
+    // System.nanoTime may start at any value, and may overflow.
+    private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5);
     private final SteadyClock clock = new SteadyClock(wall::get, nanos::get);
 
     @Test

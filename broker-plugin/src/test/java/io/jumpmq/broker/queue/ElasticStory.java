@@ -295,8 +295,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         confirmDeadLetters();
         queue.pageOut(keepBytes);
         queue.deliveryMemory().setReleasesBodies(keepBytes <= 4_000);
-        if (queue.nextDeadline()
-                <= now) { // Only a load can tell whether the oldest message has expired, so the timer fires at once.
+        // Only a load can tell whether the oldest message has expired, so the timer fires at once.
+        if (queue.nextDeadline() <= now) {
             checkReceivers(snapshot().assignment());
             tick();
             confirmDeadLetters();

@@ -68,8 +68,8 @@ class MessageQueueModelTest {
     /** Runs some 100,000 steps, on queues with many different settings. */
     @Test
     void queueBehavesAsItsModel() {
-        Random natures = new Random(
-                20_261_120); // One generator serves all runs, because the first draws of neighbouring seeds are alike.
+        // One generator serves all runs, because the first draws of neighbouring seeds are alike.
+        Random natures = new Random(20_261_120);
         for (int i = 0; i < NATURES; i++) {
             QueueSettings nature = nature(natures);
             new RandomCommands<>(MessageQueueModelTest::step, steps -> compare(nature, steps)).check(i, RUNS, STEPS);

@@ -223,8 +223,8 @@ class ElasticFailoverTest extends FailoverScenario {
     @Test
     void aMessageThatTheNewLeaderLacksStillHoldsItsBucketAndCannotBeCommitted() {
         cluster.declareQuorum(Q, ELASTIC);
-        cluster.declare(
-                STABLE, "busy", false, Map.of("x-queue-type", "quorum")); // This makes the third node take over.
+        // This makes the third node take over.
+        cluster.declare(STABLE, "busy", false, Map.of("x-queue-type", "quorum"));
         RecordingClient holder = join("holder", STABLE, Map.of());
         holder.call(new Method.TxSelect(), Method.TxSelectOk.class);
         cluster.cut(LEADER, THIRD);

@@ -68,9 +68,9 @@ class LaneVersionsTest extends FailoverScenario {
         stopping.call(new Method.BasicCancel("c", false), Method.BasicCancelOk.class);
         stopping.send(new Method.BasicNack(6, true, true));
 
-        for (int prefetch : new int[] {0, 0, 1
-        }) { // The worker dies twice with several deliveries, and then with a single one. Each causes another kind of
-             // requeue.
+        // The worker dies twice with several deliveries, and then with a single one. Each causes another kind of
+        // requeue.
+        for (int prefetch : new int[] {0, 0, 1}) {
             RecordingClient dying = connect(THIRD).consume(Q, prefetch, false);
             dying.awaitDeliveries(1);
             cluster.run(200);

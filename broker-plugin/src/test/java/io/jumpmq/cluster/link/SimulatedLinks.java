@@ -254,9 +254,8 @@ public final class SimulatedLinks {
                 End end = new End(node, loop, acceptor.accept(caller.node.self, loop), null);
                 called = end;
                 end.connect(this);
-                carry(
-                        calledPlace,
-                        () -> caller.open(node.self)); // This arrives before anything that the called end sends.
+                // This arrives before anything that the called end sends.
+                carry(calledPlace, () -> caller.open(node.self));
                 end.open(caller.node.self);
             });
         }
@@ -345,11 +344,8 @@ public final class SimulatedLinks {
                 return;
             }
             long now = simulation.nowMillis();
-            heardMillis += Math.max(
-                    0,
-                    now
-                            - tickedMillis
-                            - HEARTBEAT_MILLIS); // A pause of this process must not count as the peer's silence.
+            // A pause of this process must not count as the peer's silence.
+            heardMillis += Math.max(0, now - tickedMillis - HEARTBEAT_MILLIS);
             tickedMillis = now;
             if (now - heardMillis >= Links.SILENCE_MILLIS) {
                 over("nothing heard for " + Links.SILENCE_MILLIS + " ms");

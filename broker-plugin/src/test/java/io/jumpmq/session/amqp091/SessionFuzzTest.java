@@ -78,9 +78,8 @@ class SessionFuzzTest {
             assertThat(ended.stream().filter(machine -> machine.get() != null))
                     .as("connections that something holds on to, before seed %d", seed)
                     .hasSizeLessThanOrEqualTo(1); // The last one may still be on the stack.
-            assertThat(brokers)
-                    .allMatch(
-                            broker -> broker.backlog() == 0); // Checked last, to keep the brokers reachable until now.
+            // Checked last, to keep the brokers reachable until now.
+            assertThat(brokers).allMatch(broker -> broker.backlog() == 0);
         }
         assertThat(tally.opened)
                 .as("most conversations get beyond the handshake")
@@ -112,8 +111,8 @@ class SessionFuzzTest {
                 }
                 for (int channel : closedChannels(client.written(), tally)) {
                     if (whole && client.unreadBytes() == 0) {
-                        client.receive(
-                                RandomConversation.reopening(channel)); // Lets the broker process the later frames too.
+                        // Lets the broker process the later frames too.
+                        client.receive(RandomConversation.reopening(channel));
                     }
                 }
                 if (random.nextInt(50) == 0) {

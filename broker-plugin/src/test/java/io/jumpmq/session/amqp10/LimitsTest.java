@@ -169,10 +169,8 @@ class LimitsTest {
         settled.setSettled(true);
         client.say(0, settled, EMPTY_BODY);
         node.settle();
-        expect(
-                client.hear(Detach.class).getError(),
-                "amqp:invalid-field",
-                "must have a 'to' address"); // A settled transfer can be refused only by a detach.
+        // A settled transfer can be refused only by a detach.
+        expect(client.hear(Detach.class).getError(), "amqp:invalid-field", "must have a 'to' address");
     }
 
     /** Sends only an open frame, and expects this error. */

@@ -118,8 +118,8 @@ final class Simulation {
         }
 
         private void onItem(long stream, long sequence, byte[] payload) {
-            if (heads.merge(stream, 1L, Long::sum)
-                    == sequence) { // An out-of-order item is not counted, so the member stays incomplete.
+            // An out-of-order item is not counted, so the member stays incomplete.
+            if (heads.merge(stream, 1L, Long::sum) == sequence) {
                 delivered++;
             }
             lastDeliveryMillis = nowMillis;

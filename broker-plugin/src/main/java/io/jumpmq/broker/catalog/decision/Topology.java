@@ -86,8 +86,8 @@ final class Topology {
         if (!types.delays(declare.type())) {
             return List.of(declared);
         }
-        List<Change> changes = new ArrayList<>(holding.declare(
-                vhost, declare)); // Declare the holding queue first, since publishers see each change at once.
+        // Declare the holding queue first, since publishers see each change at once.
+        List<Change> changes = new ArrayList<>(holding.declare(vhost, declare));
         changes.add(declared);
         return changes;
     }

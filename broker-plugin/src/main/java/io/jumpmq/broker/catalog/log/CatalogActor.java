@@ -400,8 +400,8 @@ public final class CatalogActor implements CatalogLog.Machine {
      */
     private <T> Consumer<T> afterApplying(Consumer<T> then) {
         AtomicReference<Runnable> answer = new AtomicReference<>();
-        AtomicInteger awaited =
-                new AtomicInteger(2); // Counts down for the answer and for the end of this turn, in any order.
+        // Counts down for the answer and for the end of this turn, in any order.
+        AtomicInteger awaited = new AtomicInteger(2);
         Runnable arrive = () -> {
             if (awaited.decrementAndGet() == 0) {
                 log.afterApplying(loop, Objects.requireNonNull(answer.get()));

@@ -220,8 +220,8 @@ public final class DeadLetter {
                 deaths.add(item);
                 continue;
             }
-            Integer count = times.remove(
-                    kind(death)); // Null means that an earlier entry of this kind already stands for this one.
+            // Null means that an earlier entry of this kind already stands for this one.
+            Integer count = times.remove(kind(death));
             if (count != null) {
                 deaths.add(death.get(COUNT) == null ? death.with(Map.of(COUNT, count.longValue())) : death);
             }
