@@ -25,7 +25,7 @@ final class Audit {
     /** The HTTP methods that change nothing. */
     private static final Set<HttpString> QUESTIONS = Set.of(Methods.GET, Methods.HEAD, Methods.OPTIONS);
 
-    /** For a larger body, only the size is logged. */
+    /** The largest body, in bytes, whose fields are logged. For a larger body, only the size is logged. */
     private static final int MAX_READ = 16 << 10;
 
     private static final int MAX_TOLD = 200;

@@ -24,7 +24,9 @@ public record Cors(Set<String> origins, int maxAgeSeconds) {
 
     private static final String ANY = "*";
 
-    /** The header names. They have their own class so that a broker without HTTP listeners runs without Undertow. */
+    /**
+     * The CORS header names. They have their own class so that a broker without HTTP listeners runs without Undertow.
+     */
     private static final class Names {
         static final HttpString ALLOW_ORIGIN = new HttpString("Access-Control-Allow-Origin");
         static final HttpString ALLOW_CREDENTIALS = new HttpString("Access-Control-Allow-Credentials");

@@ -71,7 +71,9 @@ import org.xnio.channels.AcceptingChannel;
 public final class ManagementServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
 
-    /** Limits on running and waiting requests. They are low to leave the processors to messaging. */
+    /**
+     * The limits on running and waiting requests. They are low, so that the API leaves most of the CPU to messaging.
+     */
     private static final int MAX_AT_ONCE = 4;
 
     private static final int MAX_PARTS_AT_ONCE = 2;
@@ -120,8 +122,8 @@ public final class ManagementServer implements AutoCloseable {
     private final RequestScheduler working = new RequestScheduler("jumpmq-management", MAX_AT_ONCE, MAX_WAITING);
 
     /**
-     * Runs the requests of other nodes. These never ask further nodes, so nodes cannot deadlock by waiting for each
-     * other.
+     * Runs the requests that other nodes forward. Their handlers never call further nodes, so nodes cannot deadlock by
+     * waiting for each other.
      */
     private final RequestScheduler parts = new RequestScheduler("jumpmq-parts", MAX_PARTS_AT_ONCE, MAX_WAITING);
 
@@ -182,7 +184,7 @@ public final class ManagementServer implements AutoCloseable {
                                 ? "this node has left its cluster: run 'jumpmq cluster join HOST:PORT --discard' to join as a new node"
                                 : "the broker is stopped: 'jumpmq ctl start_app' starts it")));
         try {
-            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // Waits for a running sample.
+            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // Waits for any sample in progress.
         } catch (ExecutionException | TimeoutException e) {
             LOG.warn("Timed out waiting for the last statistics sample: {}", e.toString());
         } catch (InterruptedException e) {
@@ -289,7 +291,8 @@ public final class ManagementServer implements AutoCloseable {
                     return;
                 }
                 if (path.endsWith("/")) {
-                    // A trailing slash addresses the list, not an object with an empty name.
+                    // Removes a trailing slash, so that the path addresses the list and not an object with an empty
+                    // name.
                     exchange.setRelativePath(path.substring(0, path.length() - 1));
                 }
                 api.handleRequest(exchange);
@@ -301,8 +304,8 @@ public final class ManagementServer implements AutoCloseable {
     }
 
     /**
-     * Whether the path is in the API reference or the tools' page, which need no login. A directory's trailing slash is
-     * optional.
+     * Whether the path belongs to the API reference or to the page about command-line tools, which need no login. A
+     * directory's trailing slash is optional.
      */
     private static boolean isHelp(String path) {
         return path.matches("/api(/(index\\.html)?)?|/cli(/.*)?");

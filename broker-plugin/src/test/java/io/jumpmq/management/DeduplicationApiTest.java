@@ -81,7 +81,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aPolicyTurnsItOnAndIdsSurviveRestartsAndAPurge() throws Exception {
+    void aPolicyEnablesDeduplicationAndIdsSurviveRestartsAndAPurge() throws Exception {
         channel.queueDeclare("q", true, false, false, null);
         setPolicy("{\"deduplication-window\": \"3600000\"}");
         publish("q", 3);
@@ -101,7 +101,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aStartFollowsOnlyTheLastPolicyInTheJournal() throws Exception {
+    void aRestartAppliesOnlyTheCurrentPolicyAndNotReplacedOnesInTheJournal() throws Exception {
         setPolicy("{\"max-length\": 1, \"message-ttl\": 0}");
         channel.queueDeclare("q", true, false, false, null);
         for (int i = 0;
@@ -122,7 +122,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void queuesShareHalfOfTheMemoryAndNeverBlockPublishers() throws Exception {
+    void deduplicationWindowsShareHalfOfTheMemoryAndNeverBlockPublishers() throws Exception {
         for (String queue : List.of("first", "second")) {
             channel.queueDeclare(
                     queue, false, false, false, Map.of("x-deduplication-window", 3_600_000, "x-max-length", 1));
@@ -138,7 +138,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void movedMessagesPassTheWindowAndShowNoMark() throws Exception {
+    void movedMessagesAreNotDroppedAsDuplicatesAndGainNoHeader() throws Exception {
         for (String queue : List.of("q", "parked")) {
             channel.queueDeclare(queue, true, false, false, Map.of("x-deduplication-window", 3_600_000));
         }
@@ -162,7 +162,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aCopyOnAnotherChannelPassesUntilTheAcknowledgementIsCommitted() throws Exception {
+    void aDuplicateIsAcceptedUntilTheOriginalsAcknowledgementIsCommitted() throws Exception {
         channel.queueDeclare("q", true, false, false, Map.of("x-deduplication-window", 3_600_000));
         publish("q", 1);
         Channel consumer = connection.createChannel();
@@ -177,7 +177,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aQueueThatNamesAHeaderIgnoresAllOtherIds() throws Exception {
+    void aQueueWithADeduplicationHeaderTakesIdsOnlyFromThatHeader() throws Exception {
         Map<String, Object> arguments = Map.of("x-deduplication-window", 3_600_000, "x-deduplication-header", "order");
         channel.queueDeclare("q", true, false, false, arguments);
         publish("q", Map.of("order", 17));
@@ -219,7 +219,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void anInvalidWindowIsRefusedAndTheRabbitMqPluginsArgumentPointsToOurs() throws Exception {
+    void anInvalidWindowIsRefusedAndUsersOfTheRabbitMqPluginsArgumentAreToldJumpMqsArgument() throws Exception {
         for (Object window : List.of(0, -1, "soon", 1.5, true, Long.MAX_VALUE)) {
             Map<String, Object> arguments = Map.of("x-deduplication-window", window);
             assertThatThrownBy(() -> connection.createChannel().queueDeclare("q", true, false, false, arguments))

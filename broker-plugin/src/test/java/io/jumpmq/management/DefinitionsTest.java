@@ -198,7 +198,7 @@ class DefinitionsTest {
     }
 
     @Test
-    void aRingWithNewerBindingsIsNotOverwritten() {
+    void anImportIsRefusedIfItsRingLacksAQueueThatWasBoundSince() {
         fill(api, "moving");
         String file = api.get("definitions").expect(200).text();
         api.post("bindings/moving/e/orders/q/m3", "{\"routing_key\":\"4\"}").expect(201);
@@ -212,7 +212,7 @@ class DefinitionsTest {
     }
 
     @Test
-    void aVirtualHostIsImportedIntoAnother() {
+    void theDefinitionsOfOneVirtualHostCanBeImportedIntoAnother() {
         fill(api, "moving");
         String file = api.get("definitions/moving").expect(200).text();
         assertThat(Api.json(file).has("users")).isFalse();

@@ -116,7 +116,7 @@ class DelayedExchangeTest {
     }
 
     @Test
-    void numbersAndNumericTextAreDelaysAndComeBackNegated() throws Exception {
+    void aDelayMayBeANumberOrNumericTextAndIsNegatedOnDelivery() throws Exception {
         declare("later", "direct");
         bind("q", "later", "k");
         for (Object delay : List.of((byte) 7, (short) 7, 7, 7L, 7.9f, 7.9, "7")) {
@@ -232,7 +232,7 @@ class DelayedExchangeTest {
     }
 
     @Test
-    void operatorsSeeTheCountAndNotTheHoldingQueue() throws Exception {
+    void operatorsSeeTheNumberOfDelayedMessagesButNotTheHoldingQueue() throws Exception {
         api.put("vhost-limits/%2F/max-queues", "{\"value\":1}");
         api.put("policies/%2F/all", "{\"pattern\":\"\",\"definition\":{\"max-length\":1,\"expires\":1}}");
         declare("later", "direct");
@@ -266,7 +266,7 @@ class DelayedExchangeTest {
     }
 
     @Test
-    void theRoutingTypeIsCheckedAndALongNameFits() throws Exception {
+    void theDelayedTypeIsValidatedAndALongExchangeNameIsAccepted() throws Exception {
         assertRefused("must be an existing exchange type", own -> own.exchangeDeclare("x", "x-delayed-message"));
         assertRefused(
                 "can't be used",

@@ -73,7 +73,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void membersHaveTheirStatesSharesAndBacklogs() throws Exception {
+    void membersAreListedWithTheirStatesSharesAndBacklogs() throws Exception {
         Channel leaving = scene.join("gone", 1);
         scene.join("heavy", 10_000);
         scene.join(null, 1);
@@ -119,7 +119,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void theApiTheCommandAndTheGaugeGiveOneVerdict() throws Exception {
+    void theApiTheCommandAndTheGaugeReportTheSameVerdict() throws Exception {
         assertThat(members().at("/verdict/kind").asText()).isEqualTo("keeps_up");
         assertThat(metric("needed_consumers")).isZero();
         scene.publish(1, KEYS);
@@ -190,7 +190,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void usersTextCannotWriteToTheTerminal() {
+    void userSuppliedTextCannotControlTheTerminal() {
         String other = "queues/%2f/" + queue + "-odd";
         api.put(other, "{\"arguments\":{\"x-elastic\":true,\"x-hash-header\":\"h\\u001b[2J\"}}")
                 .expect(201);

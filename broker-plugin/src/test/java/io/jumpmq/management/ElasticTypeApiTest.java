@@ -99,7 +99,7 @@ class ElasticTypeApiTest {
     }
 
     @Test
-    void onlyTheHeaderMarksADuplicate() throws Exception {
+    void duplicatesAreDetectedByTheHeaderAndNotByTheMessageId() throws Exception {
         Channel channel = connection.createChannel();
         channel.queueDeclare(name, true, false, false, Map.of("x-queue-type", "elastic"));
         channel.confirmSelect();
@@ -115,7 +115,7 @@ class ElasticTypeApiTest {
     }
 
     @Test
-    void eachSettingNamesItsSource() {
+    void eachEffectiveSettingShowsWhetherADefaultAnArgumentOrAPolicySetIt() {
         put(
                 "queues/%2F/" + name,
                 "{'durable': true, 'arguments': {'x-queue-type': 'elastic', 'x-delayed-retry-min': '500'}}");

@@ -79,7 +79,7 @@ class HotKeysApiTest {
     }
 
     @Test
-    void withBalanceFreeBucketsHaveNoOwnersAndNothingMoves() throws Exception {
+    void inTheFreeBalanceModeBucketsHaveNoOwnersAndNoKeysMove() throws Exception {
         try (ElasticScene scene = scene("free")) {
             scene.join("c", 10_000);
             JsonNode all = members();

@@ -62,7 +62,7 @@ class IgnoredSettingsTest {
                     exchanges | 'x-hash-header': 'customer'  | x-hash-header | use the name hash-header
                     exchanges | 'x-message-ttl': 1           | x-message-ttl | does not support
                     """)
-    void anArgumentIsReportedOnce(String kind, String argument, String key, String reason) {
+    void anIgnoredArgumentIsReportedOnce(String kind, String argument, String key, String reason) {
         for (int status : new int[] {201, 204}) {
             put(kind, name, "{'type': 'x-consistent-hash', 'arguments': {" + argument + "}}")
                     .expect(status);
@@ -81,7 +81,7 @@ class IgnoredSettingsTest {
                     quorum  | dead-letter-strategy    | "at-least-once"  | reject-publish
                     quorum  | overflow                | "reject-publish" | x-overflow overrides
                     """)
-    void aPolicyKeyIsReportedOnceAndIsNotEffective(String type, String key, String value, String reason) {
+    void anIgnoredPolicyKeyIsReportedOnceAndIsNotListedAsEffective(String type, String key, String value, String reason) {
         String queue = "{'durable': true, 'arguments': {'x-overflow': 'drop-head', 'x-queue-type': '" + type + "'}}";
         put("queues", name, queue).expect(201);
         put(
@@ -97,7 +97,7 @@ class IgnoredSettingsTest {
     }
 
     @Test
-    void theHigherOfTwoLimitsIsNotReported() {
+    void aPolicyLimitAboveTheQueuesOwnLimitIsNotReportedAsIgnored() {
         put("policies", name, "{'pattern': '^" + name + "$', 'definition': {'max-length': 10}}")
                 .expect(201);
         put("queues", name, "{'durable': true, 'arguments': {'x-max-length': 5}}")
@@ -116,7 +116,7 @@ class IgnoredSettingsTest {
     }
 
     @Test
-    void bindingsAndConsumersReportTheirArguments() throws Exception {
+    void ignoredArgumentsOfBindingsAndConsumersAreReported() throws Exception {
         try (Connection connection = connect()) {
             Channel channel = connection.createChannel();
             channel.queueDeclare(name, true, false, false, Map.of());
@@ -141,7 +141,7 @@ class IgnoredSettingsTest {
     }
 
     @Test
-    void anElasticQueueReadsTextAndWarnsOnceOfAutomaticAcknowledgement() throws Exception {
+    void anElasticQueueAcceptsArgumentsAsStringsAndWarnsOnceOfAutomaticAcknowledgement() throws Exception {
         try (Connection connection = connect()) {
             Channel channel = connection.createChannel();
             Map<String, Object> text = Map.of("x-elastic", "true", "x-elastic-buckets", "64", "x-hash-header", "1");

@@ -61,7 +61,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
-    void parametersAreForPolicymakers() {
+    void readingParametersNeedsThePolicymakerTag() {
         Api plain = api.as(user("management"), "secret");
         plain.get("parameters").expect(401);
         plain.get("global-parameters").expect(401);

@@ -37,7 +37,7 @@ class ManagementApiClusterTest extends ManagementApiScenario {
     }
 
     @Test
-    void globalParametersAreKept() {
+    void globalParametersAreStoredAndReadBack() {
         String name = Api.unique("g");
         made.add("global-parameters/" + name);
         api.put("global-parameters/" + name, "{\"value\":{\"a\":1}}").expect(201);

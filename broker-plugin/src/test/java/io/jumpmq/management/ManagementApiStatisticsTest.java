@@ -83,7 +83,7 @@ class ManagementApiStatisticsTest extends ManagementApiScenario {
     }
 
     @Test
-    void singleObjectsHaveSamples() throws Exception {
+    void individualObjectsReportTheirSampleHistories() throws Exception {
         String queue = queue();
         String ages =
                 "?lengths_age=60&lengths_incr=5&msg_rates_age=60&msg_rates_incr=5&data_rates_age=60&data_rates_incr=5";

@@ -300,7 +300,7 @@ class ManagementApiTopologyTest extends ManagementApiScenario {
     }
 
     @Test
-    void aQuorumQueueNamesItsMembers() {
+    void aQuorumQueuesDocumentListsItsMembers() {
         String queue = Api.unique("quorum");
         made.add("queues/%2f/" + queue);
         api.put("queues/%2f/" + queue, "{\"durable\":true,\"arguments\":{\"x-queue-type\":\"quorum\"}}")

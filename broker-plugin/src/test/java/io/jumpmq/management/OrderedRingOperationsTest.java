@@ -82,7 +82,7 @@ class OrderedRingOperationsTest {
     }
 
     @Test
-    void waitsAreEstimatedShownAndReleased() throws Exception {
+    void ringWaitsAreEstimatedShownAndReleased() throws Exception {
         await().untilAsserted(() -> assertThat(ring("preview x new=1").out())
                 .contains("pause until old has settled 3 messages", "settled nothing recently. Waits have no timeout"));
         ring("set x old=0 new=1 --yes");
@@ -184,7 +184,7 @@ class OrderedRingOperationsTest {
     }
 
     @Test
-    void aWaitingQueueNamesItsRing() throws Exception {
+    void aQueueReportsTheRingThatItWaitsForUntilItIsReleased() throws Exception {
         channel.queueDeclare("elastic", true, false, false, Map.of("x-elastic", true));
         channel.queueBind("elastic", "x", "1");
         String uri = "http://127.0.0.1:" + broker.managementPort();
@@ -233,7 +233,7 @@ class OrderedRingOperationsTest {
     }
 
     @Test
-    void aTimeoutIsCounted() {
+    void aRingWaitTimeoutIsCountedInTheMetrics() {
         setTimeout(1);
 
         ring("set x new=1 --yes");

@@ -73,7 +73,7 @@ class PolicyEffectTest {
     }
 
     @Test
-    void theDefaultExchangeHasNoAlternate() throws Exception {
+    void aPolicyCannotGiveTheDefaultExchangeAnAlternateExchange() throws Exception {
         String caught = queue("caught", Map.of());
         channel.queueBind(caught, "amq.fanout", "");
         policy(".*", "exchanges", "{\"alternate-exchange\":\"amq.fanout\"}");
@@ -103,7 +103,7 @@ class PolicyEffectTest {
     }
 
     @Test
-    void aPolicyForOneTypeOfQueueSparesTheOthers() throws Exception {
+    void aPolicyForOneQueueTypeDoesNotAffectOtherTypes() throws Exception {
         String classic = queue("classic", Map.of());
         String quorum = queue("quorum", Map.of("x-queue-type", "quorum"));
         for (String applyTo : List.of("classic_queues", "quorum_queues", "streams", "queues")) {

@@ -144,7 +144,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aMessageStaysIfNoSingleQueueHasTakenOverItsKey() throws Exception {
+    void aDeadLetterStaysUnlessExactlyOneQueueHasTakenOverItsKey() throws Exception {
         ring("shards");
         for (String shard : List.of("1", "2")) {
             channel.exchangeDeclare("shard" + shard, "fanout");
@@ -182,7 +182,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aRingThatContainsTheOriginIsFollowedEvenBeyondItsHistory() throws Exception {
+    void aRingThatContainsTheOriginReroutesADeadLetterAfterMoreChangesThanItsHistoryHolds() throws Exception {
         channel.exchangeDeclare("entry", "fanout");
         ring("busy", "a");
         channel.exchangeBind("busy", "entry", "");
@@ -245,7 +245,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aFullOriginKeepsItsOrderAndDelaysNoOther() throws Exception {
+    void aRedriveStopsForAFullQueueToPreserveOrderAndContinuesForOtherQueues() throws Exception {
         declare("full", Map.of("x-max-length-bytes", 5, "x-overflow", "reject-publish-dlx"));
         declare("work", Map.of());
         publishDead("full", "k", "1", "too long", "3");

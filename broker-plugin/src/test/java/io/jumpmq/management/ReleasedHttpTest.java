@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Released routes, statuses, JSON fields, metrics and results of commands are still there: see {@link ReleasedList}. */
+/**
+ * Checks that the routes, statuses, JSON fields, metrics and command results of earlier releases still exist. See
+ * {@link ReleasedList}.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReleasedHttpTest {
     /** The order of the tests that change what the others read. */
@@ -95,7 +98,7 @@ class ReleasedHttpTest {
     }
 
     @Test
-    void routes() throws Exception {
+    void releasedRoutesStillExist() throws Exception {
         ReleasedList routes = new ReleasedList("routes.txt");
         allRoutes().forEach(routes::add);
         routes.verify();
@@ -126,13 +129,13 @@ class ReleasedHttpTest {
 
     @Test
     @Order(LAST)
-    void statusesAndFields() throws Exception {
+    void releasedStatusesAndFieldsAreStillReturned() throws Exception {
         responses(single, "requests.txt", new ReleasedList("fields.txt")).verify();
     }
 
     @Test
     @Order(LAST)
-    void statusesAndFieldsOfACluster() throws Exception {
+    void releasedStatusesAndFieldsAreStillReturnedByACluster() throws Exception {
         responses(cluster.get(0), "cluster-requests.txt", new ReleasedList("cluster-fields.txt"))
                 .verify();
     }
@@ -156,7 +159,7 @@ class ReleasedHttpTest {
     }
 
     @Test
-    void metricsWithTheirTypesAndLabels() throws Exception {
+    void releasedMetricsKeepTheirTypesAndLabels() throws Exception {
         ReleasedList metrics = new ReleasedList("metrics.txt");
         String families = "?family=queue_metrics&family=connection_metrics&family=channel_metrics";
         for (String page : List.of("/metrics", "/metrics/per-object", "/metrics/detailed" + families)) {
@@ -184,7 +187,7 @@ class ReleasedHttpTest {
     }
 
     @Test
-    void exitCodesAndOutputOfCommands() throws Exception {
+    void commandsKeepTheirReleasedExitCodesAndOutput() throws Exception {
         ReleasedList results = new ReleasedList("command-results.txt");
         for (String line : script("command-lines.txt")) {
             CommandLineRun run =
@@ -202,7 +205,7 @@ class ReleasedHttpTest {
     }
 
     @Test
-    void aBindingIsFoundByThePropertiesKeyThat755b374GaveIt() {
+    void aBindingIsFoundByItsPropertiesKeyFromRelease755b374() {
         Api api = Api.of(single);
         api.post("bindings/shop/e/topic/q/dead", "{\"routing_key\":\"*.#\"}").expect(201);
         String binding = "bindings/shop/e/topic/q/dead/" + Api.encoded("*.%23");

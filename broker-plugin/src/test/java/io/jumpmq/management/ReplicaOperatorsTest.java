@@ -254,7 +254,7 @@ class ReplicaOperatorsTest {
             } finally {
                 succeed("ctl revive");
             }
-            // Any other choice would be unbalanced once these two queues return to their preferred leaders.
+            // The two queues must return to their preferred leader, n1, and the rebalance must allow for that.
             await().untilAsserted(
                             () -> assertThat(succeed("queues -s rebalance all")).isEqualTo("n1\t2\nn2\t2\nn3\t2\n"));
             assertThat(first)

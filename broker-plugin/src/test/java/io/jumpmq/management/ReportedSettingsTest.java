@@ -25,7 +25,7 @@ class ReportedSettingsTest {
     }
 
     @Test
-    void oneSettingChangesTheVersionButNotTheProduct() throws Exception {
+    void theVersionSettingChangesTheReportedVersionButNotTheProductName() throws Exception {
         try (JumpMq broker = builder.rabbitMqVersion("4.2.5").start();
                 Connection connection = connect(broker)) {
             Api api = Api.of(broker);
@@ -39,7 +39,10 @@ class ReportedSettingsTest {
         }
     }
 
-    /** NServiceBus replaces every limit that it sees, even "unlimited", and refuses to do that on version 3. */
+    /**
+     * Version 3 omits the field instead of showing "unlimited". NServiceBus replaces every limit that it sees, even
+     * that one, and refuses to do so on version 3.
+     */
     @ParameterizedTest
     @CsvSource({"3.10.8, -1, ''", "3.10.8, 20, 20", "4.2.0, -1, unlimited"})
     void aQuorumQueueShowsItsDeliveryLimit(String version, int defaultLimit, String shown) {

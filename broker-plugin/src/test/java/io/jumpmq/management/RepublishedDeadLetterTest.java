@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A dead letter that is published again passes the same queues again, however it left the broker. */
+/**
+ * A dead letter that a client publishes again may pass through the same queues again without counting as a cycle,
+ * however the client received it.
+ */
 class RepublishedDeadLetterTest {
     @Test
     void onlyDeathsSinceTheLastPublishFormACycle() throws Exception {

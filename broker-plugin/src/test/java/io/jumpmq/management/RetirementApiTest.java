@@ -56,7 +56,7 @@ class RetirementApiTest {
     }
 
     @Test
-    void aMessageArrivesAsItWasPublished() throws Exception {
+    void aMovedMessageKeepsItsPropertiesBodyAndRoutingKey() throws Exception {
         assertThat(api.post(PATH, OLD).expect(200).json().at("/0/queue").asText())
                 .isEqualTo("old");
         await().until(() -> api.get(PATH).json().at("/0/moved").asInt() == 1);
@@ -81,7 +81,7 @@ class RetirementApiTest {
 
     @ParameterizedTest
     @CsvSource({"^x$,.*,queue 'old'", "old,.*,exchange 'x'", ".*,^x$,queue 'old'", ".*,old,exchange 'x'"})
-    void itNeedsReadAndWritePermissionOnBoth(String read, String write, String refused) {
+    void retiringNeedsPermissionsOnBothTheQueueAndTheExchange(String read, String write, String refused) {
         api.put("users/u", "{\"password\": \"p\", \"tags\": \"management\"}");
         api.put(
                 "permissions/%2F/u",

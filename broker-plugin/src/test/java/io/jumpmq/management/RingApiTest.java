@@ -87,7 +87,7 @@ class RingApiTest {
     }
 
     @Test
-    void severalWeightsAreOneChange() {
+    void settingSeveralWeightsInOneRequestMakesOneRingChange() {
         JsonNode change = set("{\"weights\":{\"q1\":1,\"q2\":1,\"q3\":2,\"q4\":2}}");
         assertThat(change.path("moved").asDouble()).isEqualTo(1);
         assertThat(change.path("commands")).hasSize(4);

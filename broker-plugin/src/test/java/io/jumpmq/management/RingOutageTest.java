@@ -133,7 +133,7 @@ class RingOutageTest {
         }
 
         @Test
-        void commandsWarnOfNoOutage() {
+        void commandsPrintNoOutageWarningWhileAllNodesAreUp() {
             assertThat(run("ring show orders").out())
                     .containsPattern("q2 +n2 +running +\\d+ +3 +1\n")
                     .contains("4,000 routed, 0 unroutable", "hot key       vip: 50.0%", "the load is uneven: q2")
@@ -153,7 +153,7 @@ class RingOutageTest {
         }
 
         @Test
-        void theRingSaysWhatIsDownAndWhatIsNotCounted() throws Exception {
+        void theRingReportsDownDestinationsAndTheNodesWhoseCountsAreMissing() throws Exception {
             JsonNode ring = get(0, RING);
             assertThat(ring.path("down_share").asDouble()).isEqualTo(0.5);
             assertThat(column(ring, "state")).containsExactly("running", "running", "down");

@@ -57,7 +57,7 @@ class RingPausesTest {
     }
 
     @Test
-    void previewsNameTheKey() {
+    void previewsNameThePausedKeyThatWouldMove() {
         assertThat(api.post("rings/%2F/x/preview", MOVE).json().path("moved_paused_keys"))
                 .isEqualTo(Api.json("""
                 [{"key": "customer", "hex": "637573746f6d6572", "queue": "old", "certain": true, "to": "new"}]"""));
@@ -125,7 +125,7 @@ class RingPausesTest {
     }
 
     @Test
-    void theKeyNeedsReadPermissionOnItsQueue() {
+    void seeingThePausedKeyNeedsReadPermissionOnItsQueue() {
         api.put("users/u", "{\"password\": \"p\", \"tags\": \"management\"}");
         api.put("permissions/%2F/u", "{\"configure\": \"\", \"read\": \"^x$\", \"write\": \".*\"}");
         Api user = api.as("u", "p");

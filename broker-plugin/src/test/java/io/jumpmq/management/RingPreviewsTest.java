@@ -94,7 +94,7 @@ class RingPreviewsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"preview x d=1", "set x d=1 --dry-run", "preview x d=1 --format json"})
-    void aMissingQueueIsNamed(String command) {
+    void aPreviewNamesAQueueThatDoesNotExistYet(String command) {
         assertThat(ring(command).out()).contains("does not exist; first declare d");
         assertThat(ring(command.replace("d=1", "c=1")).out()).doesNotContain("does not exist");
     }
@@ -139,7 +139,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void aFewMessagesOrAChangeDoNotMakeTheLoadEven() throws Exception {
+    void theLoadIsNotReportedAsEvenAfterTooFewMessagesOrBecauseTheRingChanged() throws Exception {
         publish(5, i -> "hot");
         assertThat(api.get("rings/%2F/x").json().at("/load/verdict").asText()).isEqualTo("too few messages");
 

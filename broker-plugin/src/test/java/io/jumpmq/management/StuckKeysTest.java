@@ -60,7 +60,7 @@ class StuckKeysTest extends KeyScenario {
     @ParameterizedTest
     @ValueSource(
             strings = {"stuck", "stuck work", "peek work", "members work", "locate work ada", "preview work --add 1"})
-    void everyVerbTakesEveryFormatWithFormatOrFormatter(String verb) throws Exception {
+    void everyVerbAcceptsEveryOutputFormatUnderBothOptionNames(String verb) throws Exception {
         declareRetrying("classic");
         stick("ada");
         await().until(() -> queues(0, "stuck").contains("work"));
@@ -75,7 +75,7 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
-    void theTextFormatIsAlignedAndMembersCountsTheStuckKeys() throws Exception {
+    void theTextFormatIsAlignedAndTheMembersCommandCountsStuckKeys() throws Exception {
         declareRetrying("classic");
         stick("a-long-key");
 
@@ -121,7 +121,7 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
-    void theRowOfANackedKeySaysWhyItNeverReachesTheLimit() throws Exception {
+    void theListExplainsWhyANackedKeyNeverReachesTheDeliveryLimit() throws Exception {
         declareRetrying("classic");
         publish("", "work", Map.of("customer", "k"), "1");
         long tag = await().until(() -> channel.basicGet("work", false), got -> got != null)
@@ -135,7 +135,7 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
-    void aBinaryKeyIsRetriedAsItIsListed() throws Exception {
+    void aBinaryKeyIsListedInHexAndCanBeRetriedInThatForm() throws Exception {
         declareRetrying("classic");
         assertThat(stick(new byte[] {-1, '\n'}).path("key").isNull()).isTrue();
         assertThat(queues(0, "stuck work")).contains("--hex ff0a\t");
@@ -182,7 +182,7 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"y", "n", ""})
-    void skipAsksBeforeItDrops(String answer) throws Exception {
+    void skipAsksForConfirmationBeforeItDropsAMessage(String answer) throws Exception {
         channel.queueDeclare("work", true, false, false, ELASTIC);
         publish("", "work", Map.of("customer", "k"), "1", "2");
 

@@ -144,7 +144,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void aKeyIsEitherTextOrBytes() {
+    void aRequestWithBothKeyAndHexIsRefused() {
         assertThat(nobody.get(RING + "/locate?key=a&hex=62").expect(400).text()).contains("not both");
     }
 }

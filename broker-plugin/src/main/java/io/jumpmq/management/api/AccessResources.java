@@ -218,7 +218,7 @@ public final class AccessResources {
     private Answer deleteVhost(Call call) {
         call.requireAdministrator();
         VirtualHost vhost = call.visibleVhost();
-        if (vhost.isProtected()) { // The catalog refuses too, but tools expect this status.
+        if (vhost.isProtected()) { // The catalog would refuse too, but tools expect a 412.
             throw new HttpError(412, "precondition_failed", DeletionProtection.refusal(vhost));
         }
         call.carryOut(new Command.DeleteVhost(vhost.name()));

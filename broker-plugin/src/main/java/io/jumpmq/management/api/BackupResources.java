@@ -25,7 +25,9 @@ import org.slf4j.LoggerFactory;
 final class BackupResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
-    /** A backup keeps deleted segments on the disk, so it is closed after one such period without a read. */
+    /**
+     * A backup is closed after a period of this length without a read, because it keeps deleted segments on the disk.
+     */
     private static final long IDLE_SECONDS = 60;
 
     private static final int CONFLICT = 409;
@@ -52,7 +54,7 @@ final class BackupResources {
             throw HttpError.badRequest("this node has no data directory, so there is nothing to back up");
         }
         MessageStore store = node.broker().store();
-        CompletableFuture<Boolean> flushed = new CompletableFuture<>(); // Confirms may be ahead of flushes.
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>(); // A confirmed change may be unflushed.
         store.whenCatalogFlushed(() -> flushed.complete(true));
         Call.await(flushed);
         Open begun = open(store);

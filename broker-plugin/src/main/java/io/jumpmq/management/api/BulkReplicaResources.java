@@ -89,7 +89,8 @@ final class BulkReplicaResources {
             if (successor != null) {
                 leads.add(new LeaderBalance.Lead<>(queue, successor, List.of()));
             } else if (preferred != null && candidates.contains(preferred)) {
-                // The queue would return to its preferred leader later, and upset the balance.
+                // Transfer the queue to its preferred leader now. It would return there later anyway, and upset the
+                // balance.
                 plan.put(queue, preferred);
                 leads.add(new LeaderBalance.Lead<>(queue, preferred, candidates));
             } else {
@@ -130,14 +131,17 @@ final class BulkReplicaResources {
             answers.forEach((queue, answer) -> report.add(row(queue, result(answer))));
         }
         if (call.asks("report") || !report.stream().allMatch(row -> OK.equals(row.get("result")))) {
-            call.awaitAll(); // Makes the queues' documents, which their leaders supply, agree with the report.
+            call.awaitAll(); // Waits until all nodes show the changes that the report lists.
             return Answer.of(report);
         }
         call.awaitAllIfAsked();
         return plain;
     }
 
-    /** A failure that is not the queue's own, such as a lost quorum, ends the request. */
+    /**
+     * Waits for the change of one queue, and returns its result for the report. A failure that is not specific to the
+     * queue, such as a lost quorum, ends the whole request.
+     */
     private static String result(CompletableFuture<?> answer) {
         try {
             Call.await(answer);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds up the statistics that several nodes report for the same object. */
 final class ClusterTotals {
-    /** The time of a sample, which must not be summed. */
+    /** The field with the time of a sample, which must not be summed. */
     private static final String TIMESTAMP = "timestamp";
 
     /** The fields that each node counts separately, and that must therefore be combined. */

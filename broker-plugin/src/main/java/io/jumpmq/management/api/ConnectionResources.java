@@ -244,7 +244,7 @@ final class ConnectionResources {
                 consumer -> consumer(node, consumer));
     }
 
-    /** The consumers of one queue, for its page. */
+    /** The documents of one queue's consumers. */
     static List<Map<String, @Nullable Object>> consumersOf(
             Node node, QueueRecord queue, List<ConnectionInfo> connections) {
         List<Map<String, @Nullable Object>> all = new ArrayList<>();

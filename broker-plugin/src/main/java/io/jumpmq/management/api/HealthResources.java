@@ -60,7 +60,7 @@ final class HealthResources {
                 .check("/health/checks/ready-to-serve-clients", call -> inService())
                 .check("/health/checks/below-node-connection-limit", call -> belowConnectionLimit())
                 .check("/health/checks/reached-target-cluster-size", call -> reachedTargetSize())
-                // A node serves these routes only after it has loaded its catalog.
+                // This check always passes: a node serves these routes only after it has loaded its catalog.
                 .check("/health/checks/metadata-store/initialized", call -> Answer.of(ok()))
                 .check("/health/checks/metadata-store/initialized/with-data", call -> catalogHasData())
                 .check("/health/checks/damaged-messages", call -> damagedMessages())
@@ -125,7 +125,7 @@ final class HealthResources {
         return describe(node.name(), node.broker().backpressure().alarms());
     }
 
-    /** The alarms of all nodes, as last reported to this node: a probe does not wait for other nodes. */
+    /** The alarms of all nodes, as last reported to this node, so that a health check need not wait for other nodes. */
     private List<Map<String, String>> ofAllNodes() {
         List<Map<String, String>> all = new ArrayList<>(ofThisNode());
         Map<NodeId, Load> others = node.broker().clusterLoad().others();

@@ -53,7 +53,10 @@ final class HomeResources {
         return "node '" + target.member().name() + "' is unreachable: restore it, or choose another node";
     }
 
-    /** The first queues that are moving or handing over, with the progress that their leaders report. */
+    /**
+     * The queues that are moving to another node or changing their leader, with the progress that their leaders report.
+     * At most {@code MAX_SHOWN} are listed, the oldest first.
+     */
     static List<Map<Object, @Nullable Object>> moves(Call call, QueueDocuments documents) {
         List<QueueRecord> queues = call.broker().catalog().vhosts().stream()
                 .flatMap(vhost -> vhost.queues().stream())

@@ -23,15 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns once about each setting that has no effect: an argument once for its object, and a policy key once for its
- * policy. A displaced policy is reported once for each pair of policies. Automatic acknowledgement on an elastic queue
- * is reported too, because it defeats the order of keys. Thread-safe.
+ * Logs a warning about each setting that has no effect: once per object for an argument, and once per policy for a
+ * policy key. A policy that another one displaces is reported once per pair of policies. Automatic acknowledgement on
+ * an elastic queue is reported too, because it breaks per-key ordering. Thread-safe.
  */
 public final class IgnoredSettingsLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final int MAX_REMEMBERED = 4_096;
 
-    // Limits per minute. They count by key, so that many queues with one argument do not hide another argument.
+    // The limits on warnings per minute. Lines are counted per argument or policy key, so that many warnings about one
+    // key do not suppress those about another.
     private static final int MAX_LINES_PER_KEY = 10;
     private static final int MAX_KEYS = 100;
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A message key in the API: {@code key} is its text, or {@code hex} its bytes. */
 final class KeyFields {
-    /** Replaces a hot key for a user who may not read its messages. */
+    /** The text that is shown instead of a hot key if the user may not read its messages. */
     static final String HIDDEN = "(hidden)";
 
     private static final int MAX_QUOTED = 80;

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 
 /** Carries an operator's request from any node or router to the leader of the queue that its path names. */
 final class LeaderRequests {
-    /** How long a request waits for the end of a hand-over. */
+    /** How long a request waits for a leader transfer to finish. */
     private static final long HAND_OVER_MILLIS = 30_000;
 
     private static final long RETRY_MILLIS = 50;
@@ -36,7 +36,10 @@ final class LeaderRequests {
         void send(QueueLeader leader, Loop loop, Receiver<QueueReply<R>> reply);
     }
 
-    /** A handler throws this if the queue's leader is changing and the request has had no effect. It then runs on the next leader. */
+    /**
+     * A handler throws this if the queue's leader is changing and the request has had no effect. The request is then
+     * retried on the next leader.
+     */
     static final class LeaderChanging extends QueueUnreachableException {
         private static final long serialVersionUID = 1;
 
@@ -97,7 +100,10 @@ final class LeaderRequests {
         }
     }
 
-    /** Asks a queue that this node leads, and waits for its answer. Call it only while the request has changed nothing. */
+    /**
+     * Sends a request to a queue that this node leads, and waits for the reply. Call it only before the HTTP request
+     * has changed anything: if the leader is changing, the whole handler runs again.
+     */
     <R> R ask(QueueRecord queue, Request<R> request) {
         QueueReply<R> reply = send(queue, request).get();
         if (reply instanceof QueueReply.NotLeader<R>) {

@@ -33,7 +33,7 @@ final class Listing {
     /** A page size that is larger than any list. */
     private static final int ALL = 1 << 30;
 
-    /** Marks a request from another node, which may exceed the largest page size. */
+    /** The query parameter that marks a request from another node. Such a request may exceed the largest page size. */
     private static final String PART = "part";
 
     private static final long BYTES_PER_FIELD = 64;
@@ -346,7 +346,7 @@ final class Listing {
                 return paging;
             }
         } catch (NumberFormatException e) {
-            // Reported below.
+            // The error is thrown below.
         }
         throw HttpError.badRequest("Pagination parameters are invalid");
     }

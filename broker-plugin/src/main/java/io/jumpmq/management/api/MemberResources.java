@@ -137,7 +137,10 @@ public final class MemberResources {
         return Answer.done();
     }
 
-    /** Reads weights by member id; null removes one. Weight 0 is refused: on a ring it means that a destination gets no keys. */
+    /**
+     * Reads weights by member id; null removes a member's weight. Weight 0 is refused: on a ring it means that a
+     * destination gets no keys.
+     */
     public static List<MemberWeight> weights(Fields byMember) {
         List<MemberWeight> all = new ArrayList<>();
         for (Map.Entry<String, JsonNode> entry : byMember.node().properties()) {

@@ -9,7 +9,10 @@ import java.util.Map;
 
 /** A node's memory use, in JumpMQ's categories and in RabbitMQ's. */
 final class MemoryDocuments {
-    /** The memory alarm counts messages and connections, not the rest of the process. */
+    /**
+     * The reported memory calculation strategy: the memory alarm counts messages and connections, not the rest of the
+     * process.
+     */
     static final String STRATEGY = "counted";
 
     /** RabbitMQ's categories that JumpMQ lacks or does not measure separately. rabbitmqadmin requires them. */

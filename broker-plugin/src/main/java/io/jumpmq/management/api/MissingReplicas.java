@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Recognises queues and policies that ask for replicas that they will not get. They are accepted with a warning. */
+/**
+ * Builds the warnings for queues and policies that ask for replicas which they will not get. Such queues and policies
+ * are still accepted.
+ */
 public final class MissingReplicas {
     private static final String TARGET_SIZE = "x-quorum-target-group-size";
     private static final String INITIAL_SIZE = "x-quorum-initial-group-size";

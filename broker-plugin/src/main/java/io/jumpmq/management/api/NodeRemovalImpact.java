@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What removing a node would lose: the queues that have no other replica, with their bindings and shares of rings, and
- * one replica of other queues.
+ * What the cluster would lose if a node were removed: the queues that have no other replica, with their bindings and
+ * their shares of rings, and one replica of each other queue on the node.
  */
 record NodeRemovalImpact(NodeId home) {
     /** The most queues that are listed by name. */

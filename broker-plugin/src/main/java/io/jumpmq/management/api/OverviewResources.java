@@ -147,7 +147,7 @@ final class OverviewResources {
             }
         }
         Map<String, @Nullable Object> objects = new LinkedHashMap<>(Listing.map(whole.get("object_totals")));
-        objects.putAll(inCatalog(call)); // Every node has these objects, so they are not summed.
+        objects.putAll(inCatalog(call)); // Every node has the same catalog objects, so do not sum them.
         whole.put("object_totals", objects);
         whole.put(
                 "unanswered_nodes",
@@ -158,7 +158,7 @@ final class OverviewResources {
         return Listing.of(call, whole);
     }
 
-    /** This node's tags. They come from the settings, since only a cluster's catalog has tags. */
+    /** This node's tags. They are read from the settings, because the catalog records node tags only in a cluster. */
     private Map<String, String> nodeTags() {
         String prefix = "node_tags.";
         Map<String, String> tags = new TreeMap<>();

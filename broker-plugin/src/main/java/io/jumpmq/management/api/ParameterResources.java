@@ -45,7 +45,10 @@ final class ParameterResources {
         }
     }
 
-    /** The tag {@code monitoring} shows all virtual hosts, but not the passwords of their shovels. */
+    /**
+     * The parameters of a virtual host that the user may read. Shovels contain passwords, so they are left out unless
+     * the user may manage them: the tag {@code monitoring} alone is not enough.
+     */
     private static Stream<Map<String, @Nullable Object>> readable(Call call, VirtualHost vhost) {
         boolean showsShovels = ShovelParameters.mayManage(call, vhost.name());
         return RuntimeParameters.of(vhost).stream()

@@ -24,12 +24,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Shows a message without delivering it, so that neither its position nor its delivery count changes. */
 final class PeekResources {
-    /** The position is limited, because finding a message reads all earlier ones. */
+    /**
+     * The deepest position that may be requested. There is a limit because finding a message reads all earlier ones.
+     */
     private static final int MAX_POSITION = KeyOperations.MAX_SEARCHED;
 
     private static final int MAX_PAYLOAD_BYTES = 50_000;
 
-    /** Peek can show any message, like a binding with this key. */
+    /**
+     * The routing key for which the user needs topic read permission. A peek can show any message, as a binding with
+     * this key would.
+     */
     private static final String ALL_TOPICS = "#";
 
     private final LeaderRequests leaders;
@@ -56,7 +61,10 @@ final class PeekResources {
         return answer;
     }
 
-    /** The messages in a delayed exchange's holding queue belong to that exchange. */
+    /**
+     * Refuses a user who may not read the queue. For a delayed exchange's holding queue, it checks read permission on
+     * that exchange instead.
+     */
     private static void requireRead(Call call) {
         QueueRecord queue = call.vhost().queue(call.at("name"));
         String exchange = queue == null ? null : queue.delayedExchange();
@@ -68,7 +76,10 @@ final class PeekResources {
         }
     }
 
-    /** The response has no document if the queue has no message at the requested position. */
+    /**
+     * Peeks at a queue that this node leads. The response has no document if the queue has no message at the requested
+     * position.
+     */
     private Answer peekHere(Call call, QueueRecord queue) {
         return messages(queue)
                 .skip(position(call.at("position")) - 1L)
@@ -77,7 +88,10 @@ final class PeekResources {
                 .orElseGet(Answer::done);
     }
 
-    /** In a plain queue, a failing message comes first, since that is the one that a skip removes. */
+    /**
+     * Responds with the first message of the requested key. In a plain queue, it prefers the key's failing message,
+     * since that is the one that a skip removes.
+     */
     private Answer first(Call call, QueueRecord queue) {
         requireRead(call);
         byte[] key = RingResources.key(call);
@@ -98,14 +112,14 @@ final class PeekResources {
         return Answer.of(document(first.message(), first.position()));
     }
 
-    /** A dead letter is also found by the key that selects it for a redrive. */
+    /** Whether the key is the message's routing key or, for a dead letter, the key that selects it for a redrive. */
     private static boolean hasKey(VirtualHost vhost, QueueRecord queue, Message message, byte[] key) {
         ReturnRoute route = ReturnRoute.of(vhost, queue.name(), message);
         return Arrays.equals(message.routingKey(), key)
                 || (route != null && route.key().equals(ByteBuffer.wrap(key)));
     }
 
-    /** Reads a page at a time, as far as the stream is consumed. */
+    /** The queue's messages as a lazy stream, which reads one page at a time. */
     private Stream<LogListener.Stored> messages(QueueRecord queue) {
         return Stream.iterate(
                         Optional.of(leaders.browse(queue, 0)),

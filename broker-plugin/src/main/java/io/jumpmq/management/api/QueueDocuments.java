@@ -103,7 +103,7 @@ final class QueueDocuments {
         return List.of(queue.vhost(), queue.name());
     }
 
-    /** The queues that another node's request names, as far as this node runs them. */
+    /** The queues that another node's request names, without those that this node does not run. */
     private List<QueueRecord> asked(Call call) {
         List<QueueRecord> queues = new ArrayList<>();
         for (JsonNode name : call.json().node().path(DOCUMENTS)) {
@@ -213,7 +213,7 @@ final class QueueDocuments {
                 queue.settings().deliveryLimit().orElse(node.broker().queues().defaultDeliveryLimit());
         if (limit < Integer.MAX_VALUE) {
             map.put("delivery_limit", limit);
-        } else if (!node.settings().reportsRabbitMq3()) { // NServiceBus refuses a RabbitMQ 3 that reports this.
+        } else if (!node.settings().reportsRabbitMq3()) { // NServiceBus refuses "unlimited" from RabbitMQ 3.
             map.put("delivery_limit", "unlimited");
         }
     }

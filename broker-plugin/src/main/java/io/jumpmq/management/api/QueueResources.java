@@ -50,7 +50,10 @@ final class QueueResources {
 
     private static final int MAX_FETCHED = 10_000;
 
-    /** The most messages that one request moves. It keeps requests short; the client repeats them for more. */
+    /**
+     * The most messages that one request moves. The limit keeps requests short; to move more, the client sends further
+     * requests.
+     */
     private static final int MAX_MOVED = 1_000;
 
     private final QueueDocuments documents;
@@ -87,7 +90,8 @@ final class QueueResources {
     }
 
     /**
-     * Every list already has all details. If a virtual host is named "detailed", this path lists its queues instead.
+     * Handles {@code /queues/detailed} like the ordinary list, which already has all details. If a virtual host is
+     * named "detailed", it lists only that host's queues.
      */
     private Answer listDetailed(Call call) {
         List<VirtualHost> all = call.visibleVhosts();

@@ -33,7 +33,8 @@ final class QuorumChecks {
     void addTo(Routes routes) {
         routes.check("/health/checks/node-is-quorum-critical", this::critical).check(LEADERS, this::leaders);
         for (String scope : List.of("/all-vhosts", "/vhost/{vhost}")) {
-            // A user's pattern may be slow to match, so it does not run among the probes.
+            // A user's pattern may be slow to match, so the route with a pattern is an ordinary request, not a quick
+            // check.
             routes.check(LEADERS + scope, this::leaders).get(LEADERS + scope + "/pattern/{pattern}", this::leaders);
         }
     }
@@ -48,7 +49,8 @@ final class QuorumChecks {
         ReplicaHealth health = new ReplicaHealth(node);
         NodeAvailability agreed = node.broker().catalog().cluster().availability();
         Predicate<NodeId> stays = id -> !id.equals(self) && health.isOnline(id) && agreed.isEligible(id);
-        // Until all nodes can replicate, no queue can gain a replica, and waiting for one would stall the upgrade.
+        // Only replicated queues are checked. Until all nodes support replication, no queue can gain a replica, and
+        // waiting for one would stall the upgrade.
         List<QueueRecord> queues =
                 QueueSelection.quorumQueues(node.broker().catalog().vhosts(), queue -> {
                     ReplicaSet set = queue.replicas();

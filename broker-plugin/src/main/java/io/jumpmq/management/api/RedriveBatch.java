@@ -31,13 +31,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request's part of a redrive, on the node that leads the dead-letter queue. The client carries the state from one
- * batch to the next in a cursor, so an interrupted redrive leaves nothing behind.
+ * The part of a redrive that one request carries out, on the node that leads the dead-letter queue. The client passes
+ * the state from one batch to the next in a cursor, so an interrupted redrive leaves no state on the broker.
  *
  * <p>A queue that fails to take a message gets no more in this redrive, so no message overtakes an earlier one of its key.
  *
- * <p>A hand-over of the dead-letter queue waits for the messages in flight and refuses further ones. The batch then ends at
- * the first refused message, and the next leader continues from there.
+ * <p>A leader transfer of the dead-letter queue waits for the messages in flight and refuses further ones. The batch
+ * then ends at the first refused message, and the next leader continues from there.
  */
 final class RedriveBatch {
     /** A batch's time limit, well below the time that a forwarding node waits for the response. */
@@ -59,12 +59,15 @@ final class RedriveBatch {
     private final Map<String, Integer> returnedByQueue = new TreeMap<>();
     private final NavigableMap<Long, String> reasonsByPosition = new TreeMap<>();
 
-    /** The positions of the examined messages that are still in the dead-letter queue, or of all in a dry run. */
+    /**
+     * The positions of the examined messages that are still in the dead-letter queue. In a dry run, that is all of
+     * them.
+     */
     private final NavigableSet<Long> remaining = new TreeSet<>();
 
     private int transferred;
 
-    /** Where the next batch begins. */
+    /** The position at which the next batch begins. */
     private long next;
 
     RedriveBatch(Node node, LeaderRequests leaders, Call call, QueueRecord source) {
@@ -108,7 +111,7 @@ final class RedriveBatch {
             throw new LeaderRequests.LeaderChanging(source);
         }
         QueueReply<Long> safe = leaders.send(source, QueueLeader::checkpoint).get();
-        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // A hand-over replicates the removals itself.
+        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // A leader transfer replicates the removals.
             safe.orThrow(source);
         }
         Map<String, Integer> leftByReason = new TreeMap<>();
@@ -155,7 +158,10 @@ final class RedriveBatch {
         }
     }
 
-    /** Any publisher can write {@code x-death}, so it grants nothing: the user must be allowed to write there. */
+    /**
+     * The queue to which a dead letter returns. The user needs write permission on that queue and on the message's
+     * exchange, because any publisher can forge {@code x-death}.
+     */
     private QueueRecord target(ReturnRoute route) {
         Authorization user = call.authorization(call.vhost());
         Message message = route.message();

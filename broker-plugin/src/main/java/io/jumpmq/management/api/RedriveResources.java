@@ -9,7 +9,10 @@ import io.jumpmq.management.node.Node;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** {@code POST /queues/VHOST/NAME/redrive}: returns dead letters, a {@link RedriveBatch} for each request. */
+/**
+ * {@code POST /queues/VHOST/NAME/redrive}: returns dead letters to the queues in which they died. Each request runs one
+ * {@link RedriveBatch}.
+ */
 final class RedriveResources {
     private final Node node;
     private final LeaderRequests leaders;

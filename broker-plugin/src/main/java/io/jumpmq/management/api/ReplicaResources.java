@@ -45,8 +45,8 @@ final class ReplicaResources {
     }
 
     /**
-     * Each replica's status, in those of RabbitMQ's columns that apply to JumpMQ and in further columns of the same
-     * style.
+     * Responds with each replica's status: those of RabbitMQ's columns that apply to JumpMQ, and further columns in the
+     * same style.
      */
     private Answer status(Call call) {
         QueueRecord queue = QueueSelection.named(call);
@@ -169,7 +169,7 @@ final class ReplicaResources {
         }
     }
 
-    /** RabbitMQ answers 503 to any change of replicas that it refuses. */
+    /** The error for a refused change of replicas. Its status is 503, as in RabbitMQ. */
     private static HttpError refused(String reason) {
         return new HttpError(503, "service_unavailable", reason);
     }

@@ -41,7 +41,10 @@ final class RetirementResources {
                 .delete(path + "/{queue}", RingResources::requireChangeable, this::cancel);
     }
 
-    /** The permissions of a weight change, and those of taking the queues' messages and publishing them to the ring. */
+    /**
+     * Starts to retire the requested queues. The user needs the permissions to change their weights, to consume from
+     * them and to publish to the ring.
+     */
     private Answer begin(Call call) {
         VirtualHost vhost = call.vhost();
         String exchange = call.at("exchange");
@@ -78,7 +81,10 @@ final class RetirementResources {
         return call.visibleVhost().retirements().of(call.at("exchange"));
     }
 
-    /** The oldest first. The counts are null while a queue's leader does not report. */
+    /**
+     * The documents of the ring's retirements, the oldest first. The message counts are null while a queue's leader
+     * does not report them.
+     */
     List<Map<String, @Nullable Object>> documents(Call call) {
         List<Retirement> all = retirements(call);
         Map<String, @Nullable Object> byQueue = new HashMap<>();
@@ -108,7 +114,7 @@ final class RetirementResources {
         return map;
     }
 
-    /** By name, the progress of the retiring queues that this node leads. */
+    /** The progress of the retiring queues that this node leads, by queue name. */
     private Answer ownProgress(Call call) {
         Map<String, Object> byQueue = new HashMap<>();
         for (Retirement retirement : retirements(call)) {

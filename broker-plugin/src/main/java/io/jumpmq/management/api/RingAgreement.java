@@ -67,7 +67,10 @@ final class RingAgreement {
         return byEpoch.size() > 1 ? verdict.or(Verdict.BEHIND) : verdict;
     }
 
-    /** Records a node's value at a position, and returns whether another node has reported a different value there. */
+    /**
+     * Records the value that a node reports at {@code place} in the sequence of changes, and returns whether another
+     * node has reported a different value there.
+     */
     private static boolean differs(
             Map<@Nullable Object, @Nullable Object> seen, @Nullable Object place, @Nullable Object value) {
         Object other = seen.putIfAbsent(String.valueOf(place), value);

@@ -20,7 +20,7 @@ final class RingDigest {
     synchronized Map<String, Object> of(Catalog catalog) {
         IdentityHashMap<RingState<RingMember>, Long> digests = new IdentityHashMap<>();
         int count = 0;
-        long sum = 0; // A sum does not depend on the order of exchanges.
+        long sum = 0; // Sum the digests, so that the order of exchanges does not matter.
         for (VirtualHost vhost : catalog.vhosts()) {
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 if (exchange.router() instanceof ConsistentHashRouter router) {

@@ -33,16 +33,22 @@ import org.jspecify.annotations.Nullable;
  * state: it fetches a <i>mark</i> for each queue, a position above all those messages, and then polls with the marks.
  *
  * <p>Every node must contribute to a mark, because each may have publishes in flight. Routers need not: once a queue's
- * node has the change, it refuses what a router has routed by an older ring.
+ * node has applied the change, it refuses messages that a router has routed by an older ring.
  *
- * <p>A queue answers both requests only when its state is safe. So a failover can neither put an older message behind
- * the mark, nor bring back one that was reported as finished.
+ * <p>A queue answers both requests only when its state is safe. So a failover can neither give an older message a
+ * position above the mark, nor restore one that was reported as finished.
  */
 final class RingDrainResources {
-    /** Shorter than the time for which nodes wait for each other, so that an error can name the queue. */
+    /**
+     * How long a node waits for a queue's reply. It is shorter than the time for which nodes wait for each other, so
+     * that an error can name the queue.
+     */
     private static final long QUEUE_TIMEOUT_MILLIS = 3_000;
 
-    /** A request may have this many marks more than the virtual host has queues. */
+    /**
+     * How far the number of marks in a request may exceed the number of queues in the virtual host. This allows for
+     * queues that have been deleted since.
+     */
     private static final int MAX_DELETED_QUEUES = 10_000;
 
     private static final String QUEUES = "queues";
@@ -72,7 +78,7 @@ final class RingDrainResources {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
         RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
-        List<String> unused = call.awaitAll(); // A node that is still behind reports that in its response.
+        List<String> unused = call.awaitAll(); // A node that still lags says so in its response.
         byte[] request = Json.write(Map.of(
                 "epoch",
                 change.after().epoch(),
@@ -156,7 +162,10 @@ final class RingDrainResources {
         return Answer.of(Map.of("drained", drained, QUEUES, queues));
     }
 
-    /** A leader that is behind the mark has restarted, or has been replaced and does not know it: it proves nothing. */
+    /**
+     * A queue's drain state, as the API reports it. If the leader's next position is below the mark, the mark is
+     * outdated: that leader has restarted, or has been replaced without knowing it.
+     */
     private static String state(@Nullable Remainder remainder, long mark) {
         if (remainder == null) {
             return "unreachable";
@@ -181,7 +190,10 @@ final class RingDrainResources {
         return positions;
     }
 
-    /** During a failover, two nodes may answer for one queue. */
+    /**
+     * What remains in a queue, according to the node that reports the highest next position; null if no node has
+     * answered for it. During a failover, two nodes may answer for one queue.
+     */
     private static @Nullable Remainder newest(List<ScatterGather.Part> parts, String queue) {
         return parts.stream()
                 .map(part -> Listing.map(part.document()).get(queue))

@@ -36,13 +36,21 @@ public final class RingForecast<D> {
     private final Function<D, JsonNode> destinations;
     private final Set<D> retiring;
 
-    /** @param destinations gives a destination's document, or a missing node if it does not exist */
+    /**
+     * Creates a forecast for a change that retires no queue.
+     *
+     * @param destinations gives a destination's document, or a missing JSON node if it does not exist
+     */
     public RingForecast(
             RingChange<D> change, JsonNode status, Function<D, String> names, Function<D, JsonNode> destinations) {
         this(change, status, names, destinations, Set.of());
     }
 
-    /** @param retiring the queues whose backlogs move with their keys */
+    /**
+     * Creates a forecast for a change that may retire queues.
+     *
+     * @param retiring the queues whose backlogs move with their keys
+     */
     public RingForecast(
             RingChange<D> change,
             JsonNode status,
@@ -73,14 +81,17 @@ public final class RingForecast<D> {
                         unused -> Json.node(Json.text(RingDocuments.destination(member)))));
     }
 
-    /** The fields of a preview. Hot keys count one by one; the other messages move in proportion to the keys. */
+    /**
+     * The fields of a preview. Each hot key's messages move with that key; the other messages are assumed to move in
+     * proportion to the keys.
+     */
     public Map<String, @Nullable Object> document() {
         List<Map<String, @Nullable Object>> movedKeys = new ArrayList<>();
         double moved = 0;
         double others = 1;
         boolean isKnown = status.path("distinct_keys").asLong() > 0;
         for (JsonNode hot : status.path("hot_keys")) {
-            if (hot.path("hash").isNull()) { // Hidden from this user, who cannot know whether the key moves.
+            if (hot.path("hash").isNull()) { // The key is hidden from this user, so its move is unknown.
                 isKnown = false;
                 continue;
             }
@@ -123,7 +134,10 @@ public final class RingForecast<D> {
         return map;
     }
 
-    /** The paused keys that leave their queues. A key without a hash may be any of those that its queue loses. */
+    /**
+     * The paused keys that the change moves away from their queues. A key whose hash is unknown is listed as uncertain
+     * if its queue loses any keys.
+     */
     List<Map<String, @Nullable Object>> movedPausedKeys() {
         List<Map<String, @Nullable Object>> moved = new ArrayList<>();
         // Cached by the key's destinations, because each result walks all flows.
@@ -179,13 +193,16 @@ public final class RingForecast<D> {
         return map;
     }
 
-    /** Infinite for a queue that is down, or that has a backlog and settles nothing. */
+    /**
+     * Estimates how long a queue needs to settle its backlog. The result is infinite for a queue that is down, or that
+     * has a backlog and settles nothing.
+     */
     private static double secondsToSettle(JsonNode queue) {
         double messages = queue.path("messages").asDouble(Double.POSITIVE_INFINITY);
         return messages == 0 ? 0 : messages / queue.path("settle_rate").asDouble();
     }
 
-    /** A broker of an earlier release reports only the key's text. */
+    /** A hot key's hash. A broker of an earlier release reports only the key's text, which is then hashed here. */
     private long hash(JsonNode hot) {
         return hot.has("hash")
                 ? HexFormat.fromHexDigitsToLong(hot.path("hash").asText())

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param ratio that share, as a multiple of the destination's share of the buckets
  */
 public record RingLoad(Verdict verdict, int busiest, double share, double ratio) {
-    /** A load is even up to this ratio. */
+    /** The highest {@code ratio} at which the load counts as even. */
     private static final double MAX_RATIO = 1.25;
 
     /** An excess below this many standard deviations may be chance. */
@@ -50,8 +50,10 @@ public record RingLoad(Verdict verdict, int busiest, double share, double ratio)
     }
 
     /**
-     * Adds what a hot key implies. The counts start again at each change and never fade, but the sample of hot keys outlasts
-     * changes and favours recent messages. Its shares are rough, so only a key with twice its destination's share counts.
+     * Returns an uneven verdict if one hot key alone overloads its destination, unless this verdict is worse. The
+     * message counts can miss that: they restart at each ring change and never decay, whereas the sample of hot keys
+     * outlasts changes and favours recent messages. The sampled shares are rough, so the key must have more than twice
+     * its destination's share.
      */
     RingLoad withHotKey(int destination, double keyShare, double expectedShare) {
         double keyRatio = keyShare / expectedShare;

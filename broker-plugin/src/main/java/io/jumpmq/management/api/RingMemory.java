@@ -46,8 +46,8 @@ final class RingMemory {
     }
 
     /**
-     * Reserves memory for a change's flows. Keys flow between each owner of the buckets that only the larger ring has
-     * and each destination of the smaller ring.
+     * Reserves memory for a change's flows, the pairs of destinations between which keys move. There is a flow between
+     * each destination of the smaller ring and each owner of a bucket that only the larger ring has.
      */
     static void reserveFlows(Call call, RingChange<RingMember> change) {
         boolean grows = change.after().bucketCount() > change.before().bucketCount();

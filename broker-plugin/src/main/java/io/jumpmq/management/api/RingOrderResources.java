@@ -91,7 +91,9 @@ final class RingOrderResources {
         return call.visibleVhost().ringWaits().lostOrders(call.at("exchange"));
     }
 
-    /** Describes how a change in the ring's history gave up order; null if it has kept order so far. */
+    /**
+     * Describes how per-key order was lost after a change in the ring's history; null if it has been preserved so far.
+     */
     static @Nullable Map<String, @Nullable Object> lostOrder(Call call, RingChange<?> change) {
         return lostOrders(call).stream()
                 .filter(lost -> change.before().epoch() < lost.ringEpoch()

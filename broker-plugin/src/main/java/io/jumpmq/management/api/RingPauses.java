@@ -39,8 +39,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The paused keys of the queues behind a ring. A pause stays in its queue when the ring moves its key, so a change that
- * would do that needs the caller's consent, and the ring's document lists the pauses that changes have left behind.
+ * The paused keys of the queues behind a ring. When the ring moves a paused key, the pause stays in the old queue (it
+ * is <i>left behind</i>), and the key's new queue delivers its messages. A change that would do that needs the caller's
+ * consent, and the ring's document lists the pauses that were left behind.
  */
 final class RingPauses {
     static final String FIELD = "paused_keys";
@@ -54,7 +55,11 @@ final class RingPauses {
     /** A queue that has not answered after this time counts as down. */
     private static final long FAILOVER_MILLIS = 10_000;
 
-    /** @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable */
+    /**
+     * The paused keys that the nodes have reported.
+     *
+     * @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable
+     */
     private record Survey(List<Map<String, @Nullable Object>> keys, List<QueueRecord> failingOver) {}
 
     private final Node node;
@@ -99,7 +104,7 @@ final class RingPauses {
         return vhost.queues().stream().filter(QueueRecord::isElastic).toList();
     }
 
-    /** Only an elastic queue can pause a key. */
+    /** Whether the exchange routes to any elastic queue. Only those can pause a key. */
     private boolean leadsToElasticQueue(VirtualHost vhost, ExchangeRecord exchange) {
         List<QueueRecord> queues = elasticQueues(vhost);
         return !queues.isEmpty()
@@ -125,7 +130,7 @@ final class RingPauses {
         }
         keys.sort(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))));
         if (!node.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            return new Survey(keys, List.of()); // An older node never reports this.
+            return new Survey(keys, List.of()); // An older node never reports which queues answered.
         }
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
@@ -215,7 +220,7 @@ final class RingPauses {
                 .orElse(null);
     }
 
-    /** The ring's exchange, which the path of a binding calls the source. */
+    /** The name of the ring's exchange in the request's path. In the path of a binding, that is the source. */
     private static String exchangeOf(Call call) {
         return call.at(call.path().containsKey("source") ? "source" : "exchange");
     }
@@ -252,7 +257,8 @@ final class RingPauses {
         RingState<RingMember> now = ring.state();
         List<RingState<RingMember>> earlier =
                 ring.history().stream().map(entry -> entry.change().before()).toList();
-        // All keys without a hash have the same routes, and finding them walks each ring of the history.
+        // Caches the routing by hash. All keys without a hash have the same routes, and finding those walks each ring
+        // of the history.
         Map<OptionalLong, Routing> routings = new HashMap<>();
         for (byte[] key : keys) {
             RingKey routed = RingKey.of(ring, queue, entrances, key);
@@ -275,7 +281,12 @@ final class RingPauses {
         return true;
     }
 
-    /** @param destinations where the ring sends the key now; without its hash, those that lead to its queue */
+    /**
+     * How the ring routes a paused key.
+     *
+     * @param destinations where the ring sends the key now; if its hash is unknown, the destinations that lead to its
+     *     queue
+     */
     private record Routing(boolean isRouted, boolean isLeftBehind, List<String> destinations) {}
 
     private static Routing routing(RingKey key, RingState<RingMember> now, List<RingState<RingMember>> earlier) {

@@ -32,7 +32,7 @@ final class RingStatus {
     private static final double ALPHA = 0.001;
     private static final double HOT = 0.01;
 
-    /** The fields of a queue's document that its entry on a ring repeats. */
+    /** The fields that are copied from a queue's document to its entry in the ring's status. */
     private static final List<String> BACKLOG =
             List.of("messages", "messages_ready", "messages_unacknowledged", "consumers");
 
@@ -42,7 +42,7 @@ final class RingStatus {
     private final RingPauses pauses;
     private final Function<Call, List<ScatterGather.Part>> counts;
 
-    /** {@code router} finds the ring that a request names. */
+    /** Creates the reporter of ring statuses. {@code router} finds the ring that a request names. */
     RingStatus(
             Node node,
             ScatterGather gathering,

@@ -27,7 +27,10 @@ final class RingTraffic {
     private long unroutable;
     private KeySample.Snapshot keys = KeySample.Snapshot.EMPTY;
 
-    /** Estimated messages by the key's hash: the shares of a busy node weigh more than those of an idle one. */
+    /**
+     * The estimated number of messages of each hot key, by its hash. Summing counts instead of shares gives a busy node
+     * more weight than an idle one.
+     */
     private final Map<Long, Double> messagesByHash = new HashMap<>();
 
     private final Map<Long, byte[]> keysByHash = new HashMap<>();

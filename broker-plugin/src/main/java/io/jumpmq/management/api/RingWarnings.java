@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 public final class RingWarnings<D> {
     private static final int MAX_NAMES = 5;
 
-    /** Removing a destination moves up to about twice the minimum, which needs no warning. */
+    /**
+     * A change gets no warning for moving up to this multiple of the minimum share of keys. Removing a destination
+     * moves up to about twice the minimum.
+     */
     private static final double USUAL_MULTIPLE = 2;
 
     private static final double NEGLIGIBLE_SHARE = 0.01;

@@ -17,12 +17,17 @@ final class RouterRequests {
 
     private static final long TIMEOUT_MILLIS = 3_000;
 
-    /** The wait for a router that missed its last request, so that it does not slow down every page. */
+    /**
+     * The shorter timeout for a router that did not answer its last request, so that it does not slow down every page.
+     */
     private static final long RETRY_TIMEOUT_MILLIS = 100;
 
     private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
 
-    /** The replies of the first {@value #MAX_ROUTERS} reachable routers. A late reply fails. */
+    /**
+     * Sends a request to the first {@value #MAX_ROUTERS} reachable routers, and returns their replies. The future of a
+     * late reply fails.
+     */
     <R> Map<NodeId, CompletableFuture<R>> send(
             List<MemberState> routers, Function<MemberState, CompletableFuture<R>> request) {
         Map<NodeId, CompletableFuture<R>> replies = new HashMap<>();

@@ -21,7 +21,7 @@ public final class RuntimeParameters {
     public static final String OPERATOR_POLICY = "operator_policy";
     public static final String SHOVEL = "shovel";
 
-    /** The field with the user whose permissions a shovel acts with. */
+    /** The field that names the user with whose permissions a shovel acts. */
     public static final String DECLARED_BY = "declared_by";
 
     private RuntimeParameters() {}

@@ -121,7 +121,7 @@ final class ScatterGather {
     }
 
     /**
-     * Returns a handler for a list of objects that all nodes know, whose statistics are summed over the nodes.
+     * Returns a handler for a list of objects that exist on all nodes, whose statistics are summed over the nodes.
      *
      * @param key the fields that identify an object and give the list's default order
      */
@@ -133,7 +133,7 @@ final class ScatterGather {
                 (call, all) -> Listing.merged(call, List.of(ClusterTotals.ofThings(all, List.of(key))), List.of(key)));
     }
 
-    /** Returns a handler for one object that all nodes know, whose statistics are summed over the nodes. */
+    /** Returns a handler for one object that exists on all nodes, whose statistics are summed over the nodes. */
     Function<Call, Answer> counted(String name, Function<Call, Answer> part) {
         return all(name, part, Listing::ofPart, (call, all) -> Listing.of(call, ClusterTotals.ofDocuments(all)));
     }
@@ -314,7 +314,7 @@ final class ScatterGather {
     private static @Nullable Reply await(CompletableFuture<Reply> reply) {
         try {
             Reply arrived = reply.join();
-            if (HttpMemory.isRefusal(arrived.error)) { // Without this part, a list would seem complete.
+            if (HttpMemory.isRefusal(arrived.error)) { // Fail: the list would silently lack this part.
                 throw new HttpError(arrived.status, arrived.error, arrived.reason);
             }
             return arrived;

@@ -12,7 +12,7 @@ import io.jumpmq.security.User;
 import io.jumpmq.value.FieldTable;
 import java.util.Objects;
 
-/** Reads a shovel from its runtime parameter, and checks that its declarer gains no rights through it. */
+/** Reads a shovel from its runtime parameter, and checks that the user who declares it gains no rights through it. */
 public final class ShovelParameters {
     private static final String GUEST = "guest";
 
@@ -33,7 +33,8 @@ public final class ShovelParameters {
 
     /** The command that declares a shovel for the user of a request. */
     static Command command(Call call, String vhost, Fields parameter) {
-        // The catalog has no permissions for a token's holder, and may have those of another user with the same name.
+        // A token's holder is not recorded as the declarer. The catalog has no permissions for a token, and may have
+        // those of another user with the same name.
         String caller = call.user() instanceof User ? call.user().name() : "";
         String declarer = call.isAdministrator() ? parameter.text(RuntimeParameters.DECLARED_BY, caller) : caller;
         Shovel shovel = new Shovel(vhost, call.at("name"), declarer, value(parameter));
@@ -49,14 +50,20 @@ public final class ShovelParameters {
         return new Command.SetShovel(shovel);
     }
 
-    /** Everyone knows this login. Only the restriction to localhost protects it, and a shovel is on localhost. */
+    /**
+     * Whether a URI logs in as guest with the default password. Only the restriction to localhost protects that login,
+     * and a shovel can connect from localhost.
+     */
     private static boolean usesDefaultLogin(ShovelUri uri) {
         return (uri.password() != null || !uri.isLocal())
                 && Objects.requireNonNullElse(uri.user(), GUEST).equals(GUEST)
                 && Objects.requireNonNullElse(uri.password(), GUEST).equals(GUEST);
     }
 
-    /** Checks an end in this broker that no password protects. */
+    /**
+     * Checks a URI that refers to this broker and has no password. Unless the caller is an administrator, the shovel
+     * must act as its declarer, and the acting user must have access to the virtual host.
+     */
     private static void requireUsable(Call call, ShovelUri uri, String declarer) {
         String actor = Objects.requireNonNullElse(uri.user(), declarer);
         if (!call.isAdministrator() && (declarer.isEmpty() || !actor.equals(declarer))) {

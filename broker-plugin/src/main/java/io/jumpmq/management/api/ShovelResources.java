@@ -72,7 +72,10 @@ final class ShovelResources {
                 call, documents(call, selected(call)), shovel -> String.valueOf(shovel.get("name")), shovel -> shovel);
     }
 
-    /** RabbitMQ answers with the runtime parameter here, so the document has its fields too. */
+    /**
+     * Responds with one shovel's status. RabbitMQ responds with the runtime parameter here, so the document has that
+     * parameter's fields too.
+     */
     private Answer show(Call call) {
         Shovel shovel = selected(call).get(0);
         ShovelSettings settings = shovel.settings();
@@ -95,7 +98,7 @@ final class ShovelResources {
         return given instanceof List ? uris : uris.get(0);
     }
 
-    /** As in RabbitMQ, deleting a missing shovel succeeds. */
+    /** Deletes a shovel. As in RabbitMQ, deleting a missing one succeeds. */
     private Answer delete(Call call) {
         call.requireMonitor();
         ShovelParameters.requireManager(call);
@@ -105,7 +108,10 @@ final class ShovelResources {
         return Answer.done();
     }
 
-    /** If all nodes answer and none runs the shovel yet, it is about to start anyway. */
+    /**
+     * Restarts a shovel on the node that runs it. The request also succeeds if all nodes answer and none runs the
+     * shovel yet, because it is then about to start.
+     */
     private Answer restart(Call call) {
         List<ScatterGather.Part> parts = restarts.apply(call);
         if (parts.stream().anyMatch(part -> part.document() == null)

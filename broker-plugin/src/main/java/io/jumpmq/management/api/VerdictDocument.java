@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** An elastic queue's {@link Verdict} as a document. The page and the command line both show its two sentences. */
+/**
+ * An elastic queue's {@link Verdict} as a JSON document. It includes two sentences for operators, which both the web
+ * page and the command line show.
+ */
 final class VerdictDocument {
     private VerdictDocument() {}
 
@@ -42,7 +45,10 @@ final class VerdictDocument {
         };
     }
 
-    /** A generated id means nothing to an operator. The leader knows the consumer's tag, but not its connection. */
+    /**
+     * Names the verdict's member. A generated id means nothing to an operator, so the consumer tag is added to it. The
+     * leader does not know the consumer's connection.
+     */
     private static String member(Verdict verdict, ElasticSnapshot now) {
         return "'" + verdict.member() + "'"
                 + now.members().stream()
@@ -53,7 +59,10 @@ final class VerdictDocument {
                         .orElse("");
     }
 
-    /** The key has no name until the sample has found it, or if the user may not read it. */
+    /**
+     * Names the verdict's hot key. It names only the key's bucket if sampling has not found the key yet, or if the user
+     * may not read it.
+     */
     private static String hotKey(Verdict verdict, ElasticSnapshot now) {
         return now.load().hotKeys().stream()
                 .filter(hot -> hot.bucket() == verdict.bucket())

@@ -18,7 +18,7 @@ final class VotingNote {
     }
 
     static String of(int voters, List<String> learners) {
-        if (voters == 0) { // This node follows no log, so it does not know the voters.
+        if (voters == 0) { // This node has no catalog log to tell it who votes.
             return "";
         } else if (voters % 2 == 0) {
             return even(voters, learners);

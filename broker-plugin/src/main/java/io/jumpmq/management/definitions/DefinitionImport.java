@@ -77,7 +77,7 @@ final class DefinitionImport {
     /** The file's policies that make rings ordered. */
     private final List<Command.SetPolicy> ordering = new ArrayList<>();
 
-    /** The elements of the file's policies, by virtual host. */
+    /** The file's policies with the elements that define them, by virtual host. */
     private final Map<String, Map<Policy, Element>> policies = new LinkedHashMap<>();
 
     /** The virtual hosts of the file. */
@@ -203,7 +203,7 @@ final class DefinitionImport {
                                     warn("the field '" + field + "' is ignored; did you mean '" + meant + "'?")));
         }
 
-        /** A further command for an element that was added. */
+        /** Adds a further command for this element, after the element itself was added. */
         void also(Command command) {
             commands.add(stageOf(section, command), place, command);
         }
@@ -240,7 +240,11 @@ final class DefinitionImport {
         return section.isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
     }
 
-    /** Other bindings keep the file's order, which decides a ring's buckets if the file does not have the ring. */
+    /**
+     * Whether one of the file's policies that make rings ordered would forbid this exchange-to-exchange binding. Only
+     * such bindings are created early. The others keep the file's order, which decides a ring's buckets if the file
+     * does not have the ring.
+     */
     private boolean isForbiddenByOrdering(Command.Bind bind) {
         return bind.kind() == DestinationKind.EXCHANGE
                 && ordering.stream()
@@ -334,7 +338,11 @@ final class DefinitionImport {
         });
     }
 
-    /** RabbitMQ exports internal state, such as its cluster's id, which is no definition. JumpMQ exports only what users set. */
+    /**
+     * Adds a global parameter. Names that begin with "internal" are left out of RabbitMQ's exports, where they hold
+     * internal state such as the cluster's id. JumpMQ exports only what users have set, so all of its parameters are
+     * imported.
+     */
     private void addGlobalParameter(Element element, Fields fields) {
         String name = fields.requiredText("name");
         if (!name.startsWith("internal") || isJumpMqExport) {
@@ -359,7 +367,7 @@ final class DefinitionImport {
         }
     }
 
-    /** A shovel that cannot run is skipped, so that a file that 0.2.0 accepted still starts a node. */
+    /** Adds a shovel. One that cannot run is skipped, so that a file that 0.2.0 accepted still starts a node. */
     private void addShovel(Element element, Fields fields) {
         Catalog catalog = node.broker().catalog();
         String vhost = element.vhost();
@@ -398,7 +406,7 @@ final class DefinitionImport {
         }
     }
 
-    /** A queue gets the type that the file gives it. The virtual host's default queue type does not apply. */
+    /** Adds a queue with the type that the file gives it. The virtual host's default queue type does not apply. */
     private void addQueue(Element element, Fields fields) {
         String name = element.objectName("name");
         FieldTable arguments = element.arguments();
@@ -428,7 +436,10 @@ final class DefinitionImport {
         warn(element, IgnoredSettings.ofQueue(arguments));
     }
 
-    /** Earlier releases stored some arguments unchecked. An invalid one had no effect on the broker that exported it. */
+    /**
+     * Removes the invalid arguments of an element that JumpMQ has exported, with a warning for each. Earlier releases
+     * stored some arguments unchecked, and an invalid one had no effect there.
+     */
     private FieldTable withoutInvalid(Element element, FieldTable arguments, Map<String, String> faults) {
         if (!isJumpMqExport) {
             return arguments;

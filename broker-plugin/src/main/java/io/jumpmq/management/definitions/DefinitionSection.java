@@ -51,7 +51,9 @@ enum DefinitionSection {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Whether its elements are inside a virtual host, so that an import into one virtual host takes them. */
+    /**
+     * Whether the section's elements belong to a virtual host, and so are included in an import into one virtual host.
+     */
     boolean isInVhost() {
         return compareTo(PARAMETERS) >= 0;
     }
@@ -97,7 +99,10 @@ enum DefinitionSection {
                 + (field.equals("name") ? "a name" : "the field \"" + field + "\""));
     }
 
-    /** The absent optional field that another one is a misspelling of. Other unknown fields are usual: exports have many. */
+    /**
+     * If {@code field} looks like a misspelling of an optional field that the element lacks, returns that optional
+     * field. Other unknown fields are no mistake: exports have many.
+     */
     Optional<String> meantBy(String field, JsonNode element) {
         if (field.equals("vhost") || words(required + " " + optional).contains(field)) {
             return Optional.empty();

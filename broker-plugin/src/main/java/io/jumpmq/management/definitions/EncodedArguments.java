@@ -40,7 +40,10 @@ final class EncodedArguments {
         return element;
     }
 
-    /** JSON widens every integer to 64 bits. That matters only in an array, where a headers exchange compares widths. */
+    /**
+     * Whether a value is unchanged after a round trip through JSON. JSON widens every integer to 64 bits, but that
+     * matters only in an array, where a headers exchange compares widths.
+     */
     private static boolean survivesJson(@Nullable Object value) {
         if (value instanceof FieldTable table) {
             return table.toMap().values().stream().allMatch(EncodedArguments::survivesJson);

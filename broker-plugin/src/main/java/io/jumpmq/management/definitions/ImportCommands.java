@@ -13,19 +13,20 @@ import java.util.concurrent.CompletionException;
 /** The catalog commands of an import, each with the position of its element in the file. */
 final class ImportCommands {
     /**
-     * When a command runs. A limit or a policy restricts only what is added after it, so a broker can hold objects that it
-     * would now refuse. An import creates those first.
+     * The stages of an import, in the order in which their commands run. Limits and policies do not affect objects that
+     * exist already, so an export can contain objects that its own limits or policies would refuse. The import
+     * therefore creates such objects before it sets the limit or policy.
      */
     enum Stage {
         /** Virtual hosts, users, and limits that become looser. */
         ACCESS,
-        /** Exchanges, and the bindings between them that a policy would forbid. */
+        /** Exchanges, and the exchange-to-exchange bindings that one of the file's policies would forbid. */
         EXCHANGES,
-        /** Policies, then the queues that they place, then bindings and rings. */
+        /** Policies, then queues, whose placement depends on policies, and then bindings and rings. */
         TOPOLOGY,
         /** Limits that become tighter. */
         LIMITS,
-        /** Shovels, which would otherwise declare the queues that they find missing. */
+        /** Shovels. They come last, because a shovel declares any of its queues that does not exist yet. */
         SHOVELS
     }
 
@@ -33,7 +34,7 @@ final class ImportCommands {
 
     private final List<Step> steps = new ArrayList<>();
 
-    /** The commands of a stage run in the order in which they are added. */
+    /** Adds a command. The commands of a stage run in the order in which they are added. */
     void add(Stage stage, String place, Command command) {
         steps.add(new Step(stage, place, command));
     }

@@ -96,7 +96,10 @@ final class ImportReport {
         LOG.info("Definitions: {}", summary());
     }
 
-    /** Writes one line for each reason, since thousands of elements may share it. The debug level names the rest. */
+    /**
+     * Logs one line for each distinct reason, since thousands of elements may share it. The elements that the line does
+     * not name are logged at debug level.
+     */
     private static void log(String format, List<Remark> remarks) {
         Map<String, List<Item>> byReason = remarks.stream()
                 .collect(Collectors.groupingBy(

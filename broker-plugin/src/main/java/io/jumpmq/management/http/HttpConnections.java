@@ -107,7 +107,7 @@ public final class HttpConnections {
         transfers.remove(transfer);
         StreamConnection connection = connection(transfer.exchange());
         if (known.remove(connection) || strangers.remove(connection)) {
-            strangers.add(connection); // It becomes the newest stranger.
+            strangers.add(connection); // Moves it to the end, as the newest stranger.
         }
     }
 

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the heap that one server's requests share. A request reserves memory before it uses it. One user who is not
- * an administrator gets three quarters at most, so that others are still served. Thread-safe.
+ * A memory budget that the requests of one HTTP server share. A request reserves memory before it uses it. One user who
+ * is not an administrator gets three quarters at most, so that others are still served. Thread-safe.
  */
 public final class HttpMemory {
     private static final String TOO_MUCH_AT_ONCE = "too_much_at_once";

@@ -43,7 +43,7 @@ public final class HttpThreads implements AutoCloseable {
     static final int LARGEST_BODY =
             (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 32);
 
-    /** The longest OAuth 2 token takes 20,000 bytes as a Basic password. */
+    /** The size limit of a request's headers. The longest OAuth 2 token takes 20,000 bytes as a Basic password. */
     private static final int MAX_HEADER_BYTES = 24 << 10;
 
     private static final int BUFFER_BYTES = 16 << 10;
@@ -57,7 +57,7 @@ public final class HttpThreads implements AutoCloseable {
      */
     static final int SLOWEST_HEAD_MILLIS = 10_000;
 
-    /** The threads that compute TLS handshakes and read the files of the web pages. */
+    /** The maximum number of threads that compute TLS handshakes and read the files of the web pages. */
     private static final int MAX_TASK_THREADS = 4;
 
     private static final int IDLE_THREAD_SECONDS = 30;
@@ -196,7 +196,10 @@ public final class HttpThreads implements AutoCloseable {
         return ((InetSocketAddress) server.getLocalAddress()).getPort();
     }
 
-    /** Closing a connection schedules tasks on the I/O thread, which rejects them once it is shutting down. */
+    /**
+     * Closes all connections, and then stops the threads. The order matters: closing a connection schedules tasks on
+     * the I/O thread, which rejects them once it is shutting down.
+     */
     @Override
     public void close() {
         ticks.remove();

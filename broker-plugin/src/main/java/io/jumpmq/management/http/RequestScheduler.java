@@ -105,7 +105,10 @@ public final class RequestScheduler {
         }
     }
 
-    /** The thread's next request; null if there is none, or the server is stopping. */
+    /**
+     * Records that a request has finished, and returns the thread's next request; null if there is none, or the server
+     * is stopping.
+     */
     private synchronized @Nullable Started finish(Started done) {
         running--;
         if (--done.requests.running == 0 && done.requests.waiting.isEmpty()) {

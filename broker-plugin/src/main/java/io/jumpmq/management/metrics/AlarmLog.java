@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs what the cores only count: memory and disk alarms, dropped messages, and queues that make no progress. */
+/**
+ * Logs conditions that the broker's core only counts or flags: memory and disk alarms, dropped messages, and queues
+ * that make no progress.
+ */
 public final class AlarmLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.alarm");
 

@@ -54,7 +54,7 @@ final class ClusterMetrics {
         }
     }
 
-    /** A router's view of the cluster includes the router. */
+    /** Whether a member is a node. A router's view of the cluster also lists the router itself, which is not one. */
     private boolean isNode(MemberState state) {
         return !broker.routers().isRouter() || !state.member().id().equals(cluster.self());
     }

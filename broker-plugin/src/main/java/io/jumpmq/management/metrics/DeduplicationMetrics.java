@@ -8,7 +8,10 @@ import java.util.List;
 
 /** Metrics of the deduplication windows of the queues that this node leads. */
 record DeduplicationMetrics(Node node) {
-    /** The oldest queues get series, so that the set is stable between scrapes. */
+    /**
+     * The most queues that get their own series. The oldest queues are chosen, so that the set is stable between
+     * scrapes.
+     */
     private static final int MAX_QUEUES = 1000;
 
     void addTo(MetricFamilies families) {

@@ -11,7 +11,10 @@ import java.util.List;
  * new id each time it joins.
  */
 final class ElasticMetrics {
-    /** The oldest queues get series, so that the set is stable between scrapes. */
+    /**
+     * The most queues that get their own series. The oldest queues are chosen, so that the set is stable between
+     * scrapes.
+     */
     private static final int MAX_QUEUES = 1000;
 
     private final Node node;

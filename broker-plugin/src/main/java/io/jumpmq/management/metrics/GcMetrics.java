@@ -38,7 +38,8 @@ final class GcMetrics implements MeterBinder {
     @Override
     public void bindTo(MeterRegistry registry) {
         ManagementFactory.getGarbageCollectorMXBeans().forEach(collector -> bind(collector, registry));
-        // Counters hold their object weakly and gauges of a supplier strongly, so the registry keeps this one alive.
+        // This gauge also keeps this binder from being collected: Micrometer holds a gauge's supplier strongly, but a
+        // counter's object only weakly.
         Gauge.builder("jvm.gc.live.data.size", this::liveBytes)
                 .description("Size of the old generation after its latest collection")
                 .baseUnit(BaseUnits.BYTES)
@@ -94,7 +95,10 @@ final class GcMetrics implements MeterBinder {
         return latest == null ? 0 : latest.getDuration() / 1000.0;
     }
 
-    /** Of the heap's pools, only the one for long-lived objects supports a usage threshold. */
+    /**
+     * The memory pool of the old generation; null if there is none. It is the heap pool that supports a usage
+     * threshold.
+     */
     private static @Nullable MemoryPoolMXBean oldGeneration() {
         return ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
@@ -113,7 +117,10 @@ final class GcMetrics implements MeterBinder {
         return pool == null ? Runtime.getRuntime().maxMemory() : pool.getUsage().getMax();
     }
 
-    /** Adds up differences by thread, so that the counter does not fall when a thread ends. */
+    /**
+     * The bytes that all threads have allocated so far. It adds up each thread's growth since the last call, so that
+     * the counter does not fall when a thread ends.
+     */
     private synchronized long allocatedBytes() {
         if (ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads
                 && threads.isThreadAllocatedMemorySupported()) {

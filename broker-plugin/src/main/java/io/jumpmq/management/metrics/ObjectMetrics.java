@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Metrics of single queues, connections and channels, up to a maximum number of objects. */
+/**
+ * Metrics of single queues, connections and channels. The cap of {@link #MAX_OBJECTS} applies separately to queues and
+ * to connections; all channels of a reported connection are included.
+ */
 final class ObjectMetrics {
     static final int MAX_OBJECTS = 50_000;
 

@@ -4,7 +4,10 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** The families about queues' contents. Each is the sum over a list of queues: one queue with its labels, or all of the node's. */
+/**
+ * The metric families for the contents of queues. Each value is a sum over a list of queues: either one queue, with its
+ * labels, or all queues of the node.
+ */
 final class QueueMetrics {
     private final MetricFamilies families;
     private final List<QueueFigures> queues;

@@ -78,7 +78,10 @@ final class ReplicationMetrics {
                 queue.name());
     }
 
-    /** Queues do not use Raft. For RabbitMQ's dashboard, an epoch counts as a term, and a batch as a log entry. */
+    /**
+     * Adds RabbitMQ's Raft metrics, for its dashboard. JumpMQ's queues do not use Raft, so a leader epoch is reported
+     * as a term, and a batch as a log entry.
+     */
     private static void addRaft(MetricFamilies families, long epoch, Batches batches, String... labels) {
         long committed = batches.committed();
         families.gauge("raft_term", TERM, epoch, labels);
@@ -150,7 +153,10 @@ final class ReplicationMetrics {
         return queues.stream().filter(test).count();
     }
 
-    /** Classic queues count too: the target of a move is a follower. */
+    /**
+     * Adds the replication lag of each follower node. It includes classic queues, because the target of a move is a
+     * follower.
+     */
     private void addFollowers(MetricFamilies families) {
         Map<NodeId, List<Follower>> byNode = node.broker().catalog().vhosts().stream()
                 .flatMap(vhost -> vhost.queues().stream())

@@ -5,7 +5,7 @@ import io.jumpmq.broker.ShovelWorkers.State;
 import io.jumpmq.broker.ShovelWorkers.Status;
 import io.jumpmq.broker.catalog.Shovel;
 
-/** Every node reports every shovel, so that an alert also finds a shovel that no node runs. */
+/** Metrics of shovels. Every node reports every shovel, so that an alert also fires for a shovel that no node runs. */
 record ShovelMetrics(Broker broker) {
     void addTo(MetricFamilies families) {
         for (Shovel shovel : broker.catalog().shovels()) {

@@ -96,7 +96,7 @@ final class TotalMetrics {
         sockets(families, "connection_outgoing_packets", "Writes to sockets", SocketCounters::writes);
     }
 
-    /** Adds the sums over these channels: one with its labels, or all of the node's. */
+    /** Adds the sums over these channels: either one channel, with its labels, or all channels of the node. */
     static void channels(MetricFamilies families, List<ChannelInfo> channels, String... labels) {
         CHANNEL_GAUGES.forEach(
                 gauge -> families.gauge("channel_" + gauge.name, gauge.help, sum(channels, gauge.of), labels));

@@ -52,7 +52,7 @@ public final class Availability {
         }
         Listener told = listener;
         if (told != null) {
-            told.handOver(); // Outside the lock, since it blocks.
+            told.handOver(); // Called outside the lock, since it blocks.
         }
     }
 

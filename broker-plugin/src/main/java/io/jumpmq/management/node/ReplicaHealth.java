@@ -34,7 +34,7 @@ public final class ReplicaHealth {
                 .filter(queue -> queue.settings().quorum());
     }
 
-    /** A queue's replicas. One that is not replicated counts as a set of one. */
+    /** A queue's replicas. A queue that is not replicated has a set of one. */
     public static ReplicaSet replicas(QueueRecord queue) {
         ReplicaSet set = queue.replicas();
         return set != null ? set : ReplicaSet.of(queue.site(), 1);
@@ -45,7 +45,10 @@ public final class ReplicaHealth {
         return state == null || state.isReachable();
     }
 
-    /** A restarted node serves no replicated queue until the catalog has recorded its start, which takes a quorum. */
+    /**
+     * Whether a node can serve its replica. A restarted node serves no replicated queue until the catalog has recorded
+     * its start, which takes a quorum.
+     */
     private boolean serves(ReplicaSet set, NodeId id) {
         MemberState state = members.get(id);
         Incarnation running = state == null ? null : state.incarnation();

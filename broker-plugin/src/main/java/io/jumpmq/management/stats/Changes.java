@@ -52,8 +52,8 @@ final class Changes {
     }
 
     /**
-     * Reduces the resolution of old changes. Up to a time, it keeps only the first change and those that give the
-     * values at the multiples of a step.
+     * Reduces the resolution of the changes up to {@code untilMillis}. It keeps the first change, and the last change
+     * in each interval of {@code stepMillis}.
      */
     void thin(long untilMillis, long stepMillis) {
         for (int row = lastRowAt(untilMillis); row > 1; row--) {

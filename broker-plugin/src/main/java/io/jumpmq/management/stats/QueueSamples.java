@@ -34,7 +34,7 @@ final class QueueSamples {
     /** The key under which a queue's depths are sampled. Its counters are sampled under the queue's record. */
     private record DepthsOf(QueueRecord queue) {}
 
-    /** A queue's share of its virtual host's depths. */
+    /** A queue's contribution to its virtual host's totals of ready and unacknowledged messages. */
     private record Share(DepthsOf key, long ready, long unacknowledged) {}
 
     private final QueueRegistry queues;

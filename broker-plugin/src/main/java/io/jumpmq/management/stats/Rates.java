@@ -22,7 +22,7 @@ final class Rates {
         private volatile double[] perSecond;
         private final long changedMillis;
 
-        /** The last sample that found these values. */
+        /** The last sample that included this series. */
         private Sample seen;
 
         Series(long[] values, double[] perSecond, Sample seen) {
@@ -33,7 +33,7 @@ final class Rates {
         }
     }
 
-    /** Whether a sample was taken after the one that found the last change. */
+    /** Whether the series has not changed in the latest sample. */
     private boolean isIdle(Series one) {
         return one.changedMillis < sampledMillis;
     }

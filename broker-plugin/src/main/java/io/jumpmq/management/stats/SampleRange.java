@@ -43,7 +43,7 @@ final class SampleRange {
                 return seconds;
             }
         } catch (NumberFormatException e) {
-            // Reported below.
+            // The error is thrown below.
         }
         throw HttpError.badRequest("the sample " + what + " must be a number of seconds, not '" + text + "'");
     }

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 public final class Statistics {
     public static final int SAMPLE_SECONDS = 5;
 
-    /** The samples of one hour. */
+    /** The number of samples in one hour. */
     private static final int SAMPLES_KEPT = 720;
 
-    /** The histories of single objects may use the heap's size divided by this. */
+    /** The histories of single objects may use at most the heap's size divided by this number. */
     private static final int HISTORIES_OF_HEAP = 64;
 
     /** The message counters of the node, a virtual host or a channel, in the order in which they are sampled. */

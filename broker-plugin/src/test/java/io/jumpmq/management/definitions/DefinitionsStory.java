@@ -186,7 +186,7 @@ final class DefinitionsStory extends Story {
         return sorted.toString();
     }
 
-    /** Equal definitions must also behave alike. */
+    /** Asserts that the two brokers also behave alike, beyond having equal definitions. */
     private static void assertSameEffect(Api from, Api to) {
         for (String list : List.of(
                 "queues?columns=vhost,name,type,elastic,exclusive,policy,operator_policy,effective_policy_definition",
@@ -369,7 +369,7 @@ final class DefinitionsStory extends Story {
         }
     }
 
-    /** Only AMQP has exclusive and server-named queues, and typed arguments. */
+    /** Creates what only AMQP can create: exclusive and server-named queues, and typed arguments. */
     private void useAmqp(Connection connection) throws IOException {
         Channel channel = connection.createChannel();
         Map<String, Object> arguments = Map.of("own", any(AMQP_VALUES));

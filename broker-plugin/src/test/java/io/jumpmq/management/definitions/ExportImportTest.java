@@ -188,7 +188,7 @@ class ExportImportTest {
 
     @Test
     @Tag("slow")
-    void randomDefinitionsArriveWhole() {
+    void randomDefinitionsSurviveAnExportAndAnImport() {
         Seeds.from(1, 30).run(DefinitionsStory::new, counts -> {
             for (String event : List.of(
                     "user",

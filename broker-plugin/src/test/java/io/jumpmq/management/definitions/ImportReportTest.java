@@ -90,7 +90,7 @@ class ImportReportTest {
     }
 
     @Test
-    void aWholeImportKeepsItsStatusAndExitCodeHoweverTheFileWasSaved() {
+    void aCompleteImportReportsSuccessHoweverTheFileWasSaved() {
         for (Saved saved : Saved.values()) {
             api.send("POST", "definitions", saved.bytes(WHOLE)).expect(204);
             api.delete("queues/%2F/s%C3%BCd").expect(204);
@@ -217,7 +217,7 @@ class ImportReportTest {
     }
 
     @Test
-    void replicationIsImportedWithAWarning() {
+    void settingsThatAskForMissingReplicasAreImportedWithAWarning() {
         assertThat(remarks(api.post("definitions", MIRRORED).expect(200).json(), "warnings"))
                 .satisfiesExactly(
                         policy ->

@@ -17,7 +17,7 @@ class HttpMemoryTest {
     }
 
     @Test
-    void oneUserLeavesAQuarterToOthers() {
+    void oneUserMayReserveAtMostThreeQuartersOfTheBudget() {
         HttpMemory.Reservation first = memory.reservation(user("greedy", "management"));
         HttpMemory.Reservation second = memory.reservation(user("greedy", "management"));
         first.add(75_000);
@@ -32,7 +32,7 @@ class HttpMemoryTest {
     }
 
     @Test
-    void aBodyIsRefusedWhileItIsParsed() {
+    void parsingStopsWith413OnceTheJsonTreeExceedsTheBudget() {
         byte[] body = ("{\"a\":[" + "{},".repeat(1_000) + "and then no JSON").getBytes(UTF_8);
         assertRefused(413, () -> Json.read(body, memory.reservation(null)::add));
     }

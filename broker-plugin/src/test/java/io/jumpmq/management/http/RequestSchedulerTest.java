@@ -39,7 +39,7 @@ class RequestSchedulerTest {
     }
 
     @Test
-    void oneUserLeavesThreadsAndWaitingPlacesToOthers() throws InterruptedException {
+    void oneUserCannotOccupyAllThreadsOrTheWholeWaitingQueue() throws InterruptedException {
         submit("greedy", "management", 5);
         assertThatThrownBy(() -> submit("greedy", "management", 1)).isInstanceOf(RejectedExecutionException.class);
         assertThat(started.take()).isEqualTo("greedy");
@@ -49,7 +49,7 @@ class RequestSchedulerTest {
     }
 
     @Test
-    void aFreeThreadServesTheUserWithTheFewestRunning() throws InterruptedException {
+    void aFreeThreadServesTheUserWithTheFewestRunningRequests() throws InterruptedException {
         submit("admin", "administrator", 8);
         submit("other", "management", 1);
         assertThat(List.of(started.take(), started.take())).containsOnly("admin");

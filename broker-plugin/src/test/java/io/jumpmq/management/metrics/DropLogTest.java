@@ -32,7 +32,7 @@ class DropLogTest {
     }
 
     @Test
-    void aShutdownLogsWhatTheIntervalHasHeldBack() {
+    void aShutdownLogsTheDropsThatWereNotLoggedYet() {
         drops.count(DropReason.EXPIRED, "queue 'a'", 1);
         log.report(0);
         IntStream.range(0, 100).forEach(queue -> drops.count(DropReason.EXPIRED, queue, 1));

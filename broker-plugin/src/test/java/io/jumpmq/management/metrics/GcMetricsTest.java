@@ -45,7 +45,7 @@ class GcMetricsTest {
         double promoted = value(PROMOTED);
         double pauses = majorPauses();
 
-        // The same collection may free what earlier tests left in the old generation.
+        // Repeat until the counter rises: the same collection may free what earlier tests left in the old generation.
         List<byte[]> survivors = new ArrayList<>();
         do {
             survivors.add(new byte[BYTES]);

@@ -83,7 +83,7 @@ class HistoriesTest {
     }
 
     @Test
-    void aBusyObjectKeepsAnHourByTheMinuteAndNoMore() {
+    void aBusyObjectKeepsOneSampleAMinuteForOneHourOnly() {
         Histories histories = new Histories(1 << 20);
         for (int i = 0; i <= 3 * 720; i++) {
             histories.add("q", START + (long) i * STEP, i);
