@@ -225,7 +225,7 @@ final class BrokerRecovery {
     }
 
     /**
-     * Whether this node must fetch its catalog from other nodes.
+     * Whether this node must join an existing cluster, and fetch its catalog from there.
      *
      * @throws IllegalArgumentException if the data directory conflicts with the settings
      */

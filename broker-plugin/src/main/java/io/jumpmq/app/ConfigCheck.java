@@ -23,7 +23,7 @@ import java.util.Set;
  * Like a start, that code logs its warnings.
  */
 final class ConfigCheck {
-    /** Replaces a secret file that does not exist yet. */
+    /** The secret that the check uses if the secret file does not exist yet. */
     private static final String STAND_IN_SECRET = "a stand-in that no node uses";
 
     private interface Step {
@@ -135,7 +135,7 @@ final class ConfigCheck {
                 .filter(file -> !passes(() -> trial.definitions(DefinitionFiles.read(file))))
                 .count();
         if (unreadable > 0) {
-            trial.definitions.clear(); // The readable files may depend on the unreadable ones.
+            trial.definitions.clear(); // Import none: a readable file may depend on an unreadable one.
         }
         if (!trial.definitions.isEmpty() || trial.pluginsDirectory != null) {
             trial.start().close();

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The memory limit of the process's cgroup (version 2). Some JDKs miss it on Linux 6.12 and later (JDK-8346874): heap and watermark
- * then follow the host's memory, and the kernel kills the node before any alarm blocks its publishers.
+ * Warns if Java has not detected the memory limit of the process's cgroup (version 2). Some JDKs miss it on Linux 6.12
+ * and later (JDK-8346874). The heap and the watermark are then sized by the host's memory, and the kernel kills the
+ * node before any alarm blocks its publishers.
  */
 final class ContainerLimit {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");

@@ -7,7 +7,10 @@ import java.lang.invoke.MethodType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Handles SIGHUP. Java's only API for that is {@code sun.misc.Signal}; a direct use is a compiler warning that cannot be suppressed. */
+/**
+ * Handles SIGHUP through reflection. Java's only API for signals is {@code sun.misc.Signal}, whose direct use causes a
+ * compiler warning that cannot be suppressed.
+ */
 final class HangupSignal {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A broker's management and Prometheus servers, as far as they are configured. */
+/** A broker's management server and Prometheus server, each of which runs only if it is configured. */
 final class HttpServers implements AutoCloseable {
     private final HttpThreads threads;
     private final Node first;

@@ -364,7 +364,7 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * The RabbitMQ version that the broker reports to clients and tools; 3.10.8 by default.
+         * Sets the RabbitMQ version that the broker reports to clients and tools; 3.10.8 by default.
          *
          * @throws IllegalArgumentException if it is not a version such as 4.2.0
          */
@@ -373,7 +373,10 @@ public final class JumpMq implements AutoCloseable {
             return this;
         }
 
-        /** The delivery limit of quorum queues that get none from an argument or a policy; -1, the default, is no limit. */
+        /**
+         * Sets the delivery limit of quorum queues that get none from an argument or a policy; -1, the default, is no
+         * limit.
+         */
         public Builder defaultDeliveryLimit(int limit) {
             defaultDeliveryLimit = limit;
             return this;
@@ -470,8 +473,8 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * Sets a listener that is called once when an internal error has stopped the broker, or its cluster has
-         * forgotten it. The broker is closed by then, and confirmed messages are safe.
+         * Sets a listener that is called once when an internal error has stopped the broker, or the node has been
+         * removed from its cluster. The broker is closed by then, and no confirmed message is lost.
          */
         public Builder onDefect(Consumer<Throwable> listener) {
             onDefect = listener;
@@ -501,8 +504,8 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * The commands that give a new broker the virtual host and users that its definitions lack. If the definitions
-         * have users, a default user beside them would be a security hole.
+         * The commands that create a new broker's default virtual host and users, unless its definitions have their
+         * own. A default user beside the users of the definitions would be a security hole.
          */
         List<Command> firstCommands() {
             Set<String> brought = new HashSet<>();
@@ -649,7 +652,10 @@ public final class JumpMq implements AutoCloseable {
                 running.node().cluster().self(), running.node().broker().catalog());
     }
 
-    /** Stops the broker cleanly. The HTTP servers keep running, and still know the users who may start it again. */
+    /**
+     * Stops the broker cleanly. The HTTP servers keep running, and can still authenticate the users who may start it
+     * again.
+     */
     private synchronized void pause() {
         RunningBroker running = broker;
         HttpServers servers = this.servers;

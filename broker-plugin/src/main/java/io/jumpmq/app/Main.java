@@ -35,7 +35,10 @@ public final class Main {
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
     }
 
-    /** The commands that {@link JumpMqCommand} does not add itself, in the order of the help. A method reference would load its class at once. */
+    /**
+     * The commands that {@link JumpMqCommand} does not add itself, in the order of the help. They are lambdas, because
+     * a method reference would load its class at once.
+     */
     static Map<String, Supplier<?>> commands(Console console) {
         Map<String, Supplier<?>> commands = new LinkedHashMap<>();
         commands.put("server", () -> new ServerCommand());

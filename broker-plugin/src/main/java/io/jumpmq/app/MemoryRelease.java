@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns to the system the memory that is left over from the start or from a burst. The heap shrinks only after a
- * collection of the whole heap, which a quiet node never needs, and the C library keeps what the JIT compilers have
- * freed. That collection waits for a lull in the load. If it would pause the node, it is skipped while much of the heap
- * is in use.
+ * Returns to the operating system the memory that is left over from the start or from a burst. The heap shrinks only
+ * after a collection of the whole heap, which a quiet node never needs, and the C library keeps what the JIT compilers
+ * have freed. This class checks the heap periodically, and starts such a collection during a <i>lull</i> (a period with
+ * few collections) or a <i>standstill</i> (almost no allocation between two checks). A collection that would pause the
+ * node is skipped while much of the heap is in use.
  *
  * <p>G1 lets garbage fill half of its large initial heap before it marks the old generation. This class therefore also
  * starts a concurrent collection, under any load, whenever the old generation has doubled.
@@ -26,14 +27,15 @@ import org.slf4j.LoggerFactory;
 final class MemoryRelease {
     private static final long LOOK_MILLIS = 500;
 
-    /** A period, over which lulls are measured, lasts this many checks. */
+    /** The number of heap checks in a period. Collections are counted per period, to detect lulls. */
     static final int LOOKS_PER_PERIOD = 20;
 
-    /** A period is a lull if its collections are at most the peak count divided by this, or if it has at most one. */
+    /** A period is a lull if it has at most one collection, or at most the busiest period's number divided by this. */
     private static final long LULL = 8;
 
     /**
-     * For this many periods of a lull, the release waits for a standstill, in which its pause would delay no client.
+     * After this many periods of a lull, the heap is shrunk even without a standstill. Until then the release waits for
+     * one, so that its pause delays no client.
      */
     private static final int LONG_LULL = 4;
 
@@ -43,13 +45,15 @@ final class MemoryRelease {
     /** A backlog counts as gone once messages use this much less memory than at their peak. */
     private static final long DRAINED_BYTES = 24 << 20;
 
-    /** Less growth of the old generation is not worth a concurrent collection. */
+    /** The least growth of the old generation that is worth a concurrent collection. */
     private static final long PROMOTED_BYTES = 48 << 20;
 
-    /** G1 notices a new interval for periodic collections within a second. */
+    /**
+     * The time between checks during a compaction. G1 notices a new interval for periodic collections within a second.
+     */
     private static final long COMPACTION_LOOK_MILLIS = 1_500;
 
-    /** A smaller change of the old generation indicates neither compaction nor load. */
+    /** The least change in the old generation's size that counts as compaction or as new load. */
     private static final long NOTABLE_BYTES = 2 << 20;
 
     /** G1 reports its usage in whole regions, so a node counts as idle only after this many checks at a standstill. */
@@ -58,7 +62,9 @@ final class MemoryRelease {
     /** The node is at a standstill if it allocates less than this between two checks. */
     private static final long STILL_BYTES = 512 << 10;
 
-    /** A collection that stops the node takes about a millisecond for each MiB in use. */
+    /**
+     * The most heap that may be in use for a stop-the-world collection, which takes about a millisecond for each MiB.
+     */
     private static final long MAX_USED_BYTES = 256L << 20;
 
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
@@ -111,7 +117,11 @@ final class MemoryRelease {
         }
     }
 
-    /** @param isConcurrent whether the node keeps running during an explicit collection */
+    /**
+     * Creates the policy for a garbage collector.
+     *
+     * @param isConcurrent whether the node keeps running during an explicit collection
+     */
     MemoryRelease(boolean isConcurrent) {
         this.isConcurrent = isConcurrent;
     }
@@ -150,7 +160,8 @@ final class MemoryRelease {
                         settledOldBytes = 0; // Causes another attempt when the node is idle.
                     }
                 } else if (hasDoubled(heap)) {
-                    // A heap that shrank now would grow again at once, and move the young generation to new pages.
+                    // Collect without shrinking. A heap that shrank now would grow again at once, and move the young
+                    // generation to new pages.
                     collect(option(MIN_FREE), "100");
                     collected(Heap.now(heldBytes));
                 }
@@ -177,9 +188,9 @@ final class MemoryRelease {
     }
 
     /**
-     * A concurrent collection frees only the regions without live objects. G1 compacts the others in its next short
-     * pauses, which an idle node never has. Periodic collections supply them for as long as that frees memory.
-     * Returns false if the old generation has grown instead.
+     * Compacts G1's old generation. A concurrent collection frees only the regions without live objects. G1 compacts
+     * the others in its next short pauses, which an idle node never has, so this enables periodic collections for as
+     * long as they free memory. Returns false if the old generation has grown instead.
      */
     private static boolean compact(LongSupplier heldBytes) throws InterruptedException {
         String interval = option(PERIODIC_MILLIS);
@@ -204,7 +215,7 @@ final class MemoryRelease {
     }
 
     private static void keepFree(String minPercent, String maxPercent) {
-        options().setVMOption(MIN_FREE, "0"); // The JVM never lets the minimum exceed the maximum.
+        options().setVMOption(MIN_FREE, "0"); // Lower the minimum first: it may not exceed the maximum.
         options().setVMOption(MAX_FREE, maxPercent);
         options().setVMOption(MIN_FREE, minPercent);
     }
@@ -223,15 +234,16 @@ final class MemoryRelease {
     }
 
     /**
-     * Whether it is time to shrink the heap: in a lull if it has grown, at the first standstill after a backlog, and
-     * when the node is idle after much has reached G1's old generation.
+     * Whether it is time to shrink the heap. It is in three cases: in a lull after the heap has grown, at the first
+     * standstill after a backlog has drained, and when the node is idle after G1's old generation has grown a lot.
      */
     boolean isDue(Heap heap) {
         countLulls(heap.collections);
         boolean isStill = heap.collections == last.collections && heap.usedBytes - last.usedBytes < STILL_BYTES;
         last = heap;
         stillLooks = isStill ? Math.min(stillLooks + 1, IDLE_LOOKS) : 0;
-        // G1 also commits memory that it never touches, which uses no physical memory.
+        // Track the peak usage too, because G1 also commits memory that it never touches, which uses no physical
+        // memory.
         mostUsedBytes = Math.max(mostUsedBytes, heap.usedBytes);
         boolean hasGrown = heap.bytes >= settledBytes + GROWN_BYTES && mostUsedBytes >= settledBytes && lulls > 0;
         boolean hasPromoted = isConcurrent

@@ -17,7 +17,8 @@ final class MessageSizes {
     private MessageSizes() {}
 
     /**
-     * What one connection must be able to hold for the largest message. That includes its headers, which a transaction counts too.
+     * How many bytes one connection must be able to buffer for the largest message. That includes the message's
+     * headers, which count towards a transaction's size too.
      *
      * @param connectionMemoryBytes by default an eighth of the heap
      */

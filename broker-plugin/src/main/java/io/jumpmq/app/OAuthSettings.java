@@ -86,7 +86,8 @@ final class OAuthSettings {
     }
 
     /**
-     * The settings to read an option from: a resource server inherits from the top level what it does not set itself.
+     * The settings from which to read an option: a resource server's own if it sets the option, and otherwise the
+     * top-level ones.
      */
     private Settings source(Settings own, Option<?> option) {
         return own.isSet(option) ? own : root;

@@ -40,7 +40,10 @@ final class RunningBroker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final long STOP_MILLIS = 5_000;
 
-    /** Enough hops between loops for a delivery to reach a closing channel and return to its queue. */
+    /**
+     * How many rounds of messages between event loops a stop waits for: enough for a delivery to reach a closing
+     * channel and return to its queue.
+     */
     private static final int STOP_HOPS = 3;
 
     private final EventLoops loops;
@@ -257,7 +260,10 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    /** Logs a failure and continues: unless the store closes cleanly, acknowledged messages are redelivered. */
+    /**
+     * Runs one step of the shutdown. A failure is only logged, so that the store still closes cleanly; otherwise
+     * acknowledged messages would be redelivered.
+     */
     static void stop(String what, Runnable closing) {
         try {
             closing.run();
@@ -280,7 +286,10 @@ final class RunningBroker implements AutoCloseable {
         }
     }
 
-    /** How far each queue has delivered, so that a restart marks only those messages as redelivered. */
+    /**
+     * The position up to which each queue has delivered, by queue id. After a restart, only those messages are marked
+     * as redelivered.
+     */
     private Map<Long, Long> seen() {
         Map<Long, CompletableFuture<Long>> answers = node.broker().queues().noteSeen();
         awaitQueues(

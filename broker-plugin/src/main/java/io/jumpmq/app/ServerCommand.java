@@ -80,7 +80,7 @@ final class ServerCommand implements Callable<Integer> {
     /** The largest share of the heap that messages may use, whatever is configured. The broker needs the rest. */
     private static final double MAX_HEAP_SHARE = 0.9;
 
-    /** Unflushed data may use the heap's size divided by this. */
+    /** Unflushed data may use at most the heap's size divided by this number. */
     private static final int UNFLUSHED_HEAP_DIVISOR = 16;
 
     @Mixin
@@ -131,10 +131,11 @@ final class ServerCommand implements Callable<Integer> {
         }
         List<String> listening = new ArrayList<>();
         broker.listeners().forEach(listener -> listening.add(listener.described(paths)));
-        // One write: printf writes each part by itself, and log lines of other threads would land between them.
+        // Print the banner with one write. printf writes each part separately, and log lines of other threads could
+        // land between them.
         System.out.print("JumpMQ is ready: " + String.join(", ", listening) + " ("
                 + (System.nanoTime() - started) / 1_000_000 + " ms)" + System.lineSeparator());
-        LOG.info("Server startup complete"); // RabbitMQ's words: Testcontainers and deployment scripts wait for them.
+        LOG.info("Server startup complete"); // Testcontainers and scripts wait for this line of RabbitMQ's.
         Systemd.notifyReady();
         MemoryRelease.start(broker::heldBytes);
         return process.serve(broker);

@@ -66,7 +66,7 @@ final class ServerProcess {
         try {
             start.get(START_SECONDS, TimeUnit.SECONDS).close();
         } catch (CancellationException | ExecutionException | TimeoutException e) {
-            // There is nothing to close.
+            // The start failed or is unfinished, so there is no broker to close.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

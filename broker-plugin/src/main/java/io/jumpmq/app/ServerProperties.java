@@ -15,7 +15,7 @@ final class ServerProperties {
         this.node = node;
     }
 
-    /** All connections share one table, which is rebuilt when the cluster name changes. */
+    /** The current properties. All connections share one table, which is rebuilt when the cluster name changes. */
     FieldTable current() {
         FieldTable known = cached;
         if (!node.clusterName().equals(known.text("cluster_name"))) {

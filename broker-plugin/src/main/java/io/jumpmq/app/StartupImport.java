@@ -32,8 +32,8 @@ record StartupImport(Node node, List<byte[]> definitions, String clusterName) {
     }
 
     /**
-     * Applies the import later, for a member that has no quorum yet. Such a member must neither exit nor wait: an
-     * orchestrator may start the other nodes only once it is ready.
+     * Applies the import in the background once the node has a quorum. A member without a quorum must neither exit nor
+     * block its start: an orchestrator may start the other nodes only once this one is ready.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The task logs its failure.
     void applyAfter(CompletableFuture<?> quorum) {

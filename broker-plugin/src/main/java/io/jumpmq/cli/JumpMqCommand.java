@@ -90,7 +90,10 @@ public final class JumpMqCommand {
         return complete(root, console, more);
     }
 
-    /** Creates only the command that the arguments name, if it is one of {@code more}: a server would keep all their classes in memory. */
+    /**
+     * Builds the command tree for these arguments. If they name one of {@code more}, it creates only that command, so
+     * that a server does not keep the classes of all commands in memory.
+     */
     private static CommandLine commandLineFor(Console console, Map<String, Supplier<?>> more, String[] arguments) {
         Supplier<?> named = arguments.length == 0 ? null : more.get(arguments[0]);
         return named == null

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code jumpmq router list}. */
+/** {@code jumpmq router list}: lists a cluster's routers. */
 @Command(
         name = "list",
         description = "Lists the cluster's routers. LAG is the number of catalog log entries that a router lacks.",

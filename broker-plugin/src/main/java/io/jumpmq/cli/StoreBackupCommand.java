@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq store backup}. */
+/** {@code jumpmq store backup}: copies a running node's data directory over the HTTP API. */
 @Command(
         name = "backup",
         description = {
@@ -116,7 +116,9 @@ final class StoreBackupCommand implements Callable<Integer> {
         }
     }
 
-    /** On a terminal, each percent redraws one line. In a log, each ten percent adds a line. */
+    /**
+     * Shows the copy's progress. On a terminal, each percent redraws one line. In a log, each ten percent adds a line.
+     */
     private void showProgress(long copied, long total) {
         long percent = copied * PERCENT / total;
         long step = console.progress() ? 1 : PERCENT_PER_LINE;

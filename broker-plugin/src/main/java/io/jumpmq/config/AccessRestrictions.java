@@ -89,7 +89,9 @@ final class AccessRestrictions {
         }
     }
 
-    /** A backend that cannot be used is skipped, as long as another one can. */
+    /**
+     * Checks a list of authentication backends. One that cannot be used is skipped, as long as another one can be used.
+     */
     private void checkBackends(Option<String> family) {
         List<Entry> listed = given(family::matches);
         Map<String, AuthBackend> backends = AuthBackend.listed(settings, family);

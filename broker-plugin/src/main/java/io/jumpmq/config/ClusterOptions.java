@@ -141,7 +141,10 @@ public final class ClusterOptions {
     public static final Option<String> AUTHORITIES =
             file("cacertfile", "The CA certificates used to verify other nodes, in PEM format.");
 
-    /** A cluster's own CA is often an intermediate. Listing its root would admit all of that root's certificates. */
+    /**
+     * The TLS settings of the links. They accept a chain that ends at an intermediate CA by default: a cluster's own CA
+     * is often one, and listing its root would admit all of that root's certificates.
+     */
     public static final TlsTuning TLS = TlsTuning.under("cluster.ssl_options", true);
 
     private static Option<String> file(String name, String meaning) {

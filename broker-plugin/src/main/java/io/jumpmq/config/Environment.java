@@ -48,7 +48,7 @@ final class Environment {
             "RABBITMQ_NODE_NAME", Options.NODE_NAME,
             "RABBITMQ_LOG_BASE", Options.LOG_DIRECTORY);
 
-    /** In the order in which they appear on the Erlang VM's command line. */
+    /** The variables with Erlang VM arguments, in the order in which those appear on the VM's command line. */
     private static final List<String> ERLANG_ARGUMENTS = List.of(
             "ERL_AFLAGS",
             "RABBITMQ_SERVER_ERL_ARGS",
@@ -139,8 +139,8 @@ final class Environment {
     }
 
     /**
-     * Clients use the name RABBITMQ_PASSWORD too, so it counts only if Bitnami's chart marks it as the default user's
-     * password.
+     * The option that one of RabbitMQ's variables sets, or null. Clients use the name RABBITMQ_PASSWORD too, so that
+     * one counts only if Bitnami's chart marks it as the default user's password.
      */
     private @Nullable Option<?> rabbitMqSetting(String name) {
         return name.equals("RABBITMQ_PASSWORD")

@@ -156,7 +156,7 @@ final class ErlangParameter {
         }
     }
 
-    /** The first listener is the default one, which {@code --port} overrides. */
+    /** Translates a list of listeners. The first becomes the default listener, which {@code --port} overrides. */
     private void listeners(String key, List<Term> items) {
         replaced.add(key);
         values.put(key + ".default", items.isEmpty() ? NONE : address(items.get(0)));

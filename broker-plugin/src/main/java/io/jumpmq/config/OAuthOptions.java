@@ -114,7 +114,7 @@ public final class OAuthOptions {
             null,
             "Further issuers: oauth_providers.NAME.issuer, .jwks_uri and the other settings for keys and HTTPS.");
 
-    /** The keys that have another name within a section. */
+    /** Maps the keys that have a different name within a section to their top-level keys. */
     private static final Map<String, String> RENAMED = Map.of("id", ID.key(), "oauth_provider_id", PROVIDER.key());
 
     private OAuthOptions() {}

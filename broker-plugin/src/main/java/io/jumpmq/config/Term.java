@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param items of a list or tuple; a map is a list of pairs
  */
 record Term(Shape shape, @Nullable String text, List<Term> items) {
-    /** A term without a text: a function or raw bytes. */
+    /** Stands for a term that has no text: a function or raw bytes. */
     static final Term OPAQUE = new Term(Shape.SINGLE, null, List.of());
 
     enum Shape {

@@ -79,7 +79,10 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
         return Objects.requireNonNull(running).broker;
     }
 
-    /** Classes that inherit one extension may run in parallel, and each still gets its own broker. */
+    /**
+     * Gives a test class the broker that was started early, or else a new one. Classes that inherit one extension may
+     * run in parallel, and each still gets its own broker.
+     */
     private synchronized Running assign() {
         Running running = current == null || current.isAssigned ? start() : current;
         running.isAssigned = true;

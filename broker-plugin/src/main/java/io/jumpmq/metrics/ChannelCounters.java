@@ -127,7 +127,6 @@ public final class ChannelCounters {
         return isQuorum ? quorum : classic;
     }
 
-    /** The number of published messages. */
     public long published() {
         return published;
     }
@@ -169,12 +168,12 @@ public final class ChannelCounters {
         return bytes;
     }
 
-    /** Only a loop's totals count this. */
+    /** Counted only in a loop's totals, not for a single channel. */
     public long channelsOpened() {
         return channelsOpened;
     }
 
-    /** Only a loop's totals count this. */
+    /** Counted only in a loop's totals, not for a single channel. */
     public long channelsClosed() {
         return channelsClosed;
     }

@@ -29,10 +29,16 @@ public sealed interface QueueEvent {
     /** The queue was deleted with this many paused keys. A ring in front of it now routes them to other queues. */
     record PausesDeleted(long keys) implements QueueEvent {}
 
-    /** An ordered ring's wait holds more messages than the queue's length limit, so the queue withholds credit. */
+    /**
+     * During a ring wait, the queue holds back more messages than its length limit, and so withholds credit from
+     * publishers.
+     */
     record GateFull() implements QueueEvent {}
 
-    /** An elastic queue's members have joined or left, or their weights have changed. Each assignment comes with the scale of its weights. */
+    /**
+     * An elastic queue's members have joined or left, or their weights have changed. Each scale is the factor by which
+     * that assignment's weights exceed those that users see.
+     */
     record Reassigned(Assignment before, int scaleBefore, Assignment after, int scaleAfter) implements QueueEvent {}
 
     /**
@@ -75,19 +81,25 @@ public sealed interface QueueEvent {
     record Retrying(String exchange, String destination) implements QueueEvent {}
 
     /**
-     * The queue has had no consumer for a ring's {@code x-retire-after}.
+     * The queue has had no consumer for the time that a ring's {@code x-retire-after} sets.
      *
-     * @param refusal why it cannot retire; null if it does
+     * @param refusal why the queue cannot be retired; null if its retirement begins
      */
     record Abandoned(String exchange, long millis, @Nullable String refusal) implements QueueEvent {}
 
-    /** The queue's leader begins or continues to move its messages, of which so many are left. */
+    /**
+     * The leader of a retiring queue begins or continues to move its messages. {@code messages} is the number that
+     * remain.
+     */
     record Retiring(String exchange, long messages) implements QueueEvent {}
 
     /** A retirement has moved no message for ten seconds. */
     record RetirementStalled(String exchange, String obstacle) implements QueueEvent {}
 
-    /** A retirement has finished or was interrupted, after this leader had moved so many messages. */
+    /**
+     * A retirement has finished or was interrupted. This leader has moved {@code moved} messages, and {@code left}
+     * remain.
+     */
     record RetirementEnded(String exchange, long moved, long left) implements QueueEvent {}
 
     /** No replica can read a state record, so the queue starts without it. */

@@ -75,7 +75,7 @@ class Amqp10RestartTest {
     }
 
     @Test
-    void aRestartChangesNothing() throws Exception {
+    void messagesArriveUnchangedAfterARestart() throws Exception {
         try (JumpMq broker = start()) {
             declare(broker, "old", "new");
             connected(broker, connection -> {

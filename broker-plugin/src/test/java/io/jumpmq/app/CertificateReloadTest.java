@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Certificates are mounted as Kubernetes mounts a secret: each file is a link into a linked directory. */
+/**
+ * Listeners and links use renewed certificates without a restart. The certificates are mounted as Kubernetes mounts a
+ * secret: each file is a link into a linked directory.
+ */
 @Tag("slow")
 class CertificateReloadTest {
     @TempDir

@@ -214,9 +214,9 @@ class ClusterDisksIT {
         damaged.kill();
     }
 
-    /** The copy would cast the original's vote a second time. */
+    /** A node that runs on a copy of another's data directory would cast that node's vote a second time. */
     @Test
-    void aCopyOfANodeDoesNotServe() throws Exception {
+    void aNodeOnACopiedDataDirectoryDoesNotServeClients() throws Exception {
         NodeProcess original = nodes.get(2);
         original.stop();
         NodeProcess copy = new NodeProcess("copy", folder);
@@ -251,7 +251,7 @@ class ClusterDisksIT {
         restored.stop();
         Path backup = folder.resolve("backup");
         copy(restored.directory(), backup);
-        for (int i = 0; i < 2; i++) { // The restored node will reuse an incarnation that had successors.
+        for (int i = 0; i < 2; i++) { // The restored node will reuse an old incarnation number.
             restored.start().awaitReady();
             declare(restored, "between-" + i);
             restored.stop();
@@ -268,8 +268,8 @@ class ClusterDisksIT {
     }
 
     /**
-     * Of three nodes, one missed a change and one is restored from before it. Only the third has that change, so its
-     * catalog must not be taken for the same as theirs.
+     * Of three nodes, one missed a change and one is restored from a backup made before it. Only the third has that
+     * change, and it must report that its catalog differs from theirs.
      */
     @Test
     void aNodeWithChangesThatTheMajorityHasLostReportsItsDivergedLog() throws Exception {
@@ -317,7 +317,7 @@ class ClusterDisksIT {
             return;
         }
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            for (int at : new int[] {20, 532}) { // They hit a log's header, or both slots of the other files.
+            for (int at : new int[] {20, 532}) { // These offsets hit a log's header, or both slots of the other files.
                 open.seek(at);
                 int there = open.read();
                 open.seek(at);

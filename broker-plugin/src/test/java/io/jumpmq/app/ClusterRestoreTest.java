@@ -100,7 +100,7 @@ class ClusterRestoreTest {
                     .doesNotContain("after-the-copies"));
         }
         Channel client = channel(nodes.get(0));
-        rounds = -1; // Marks the end of each queue, and shows that it takes new messages.
+        rounds = -1; // One last round marks each queue's end, and shows that it accepts new messages.
         publishRound(client);
         for (String queue : queues) {
             List<Integer> numbers = new CopyOnWriteArrayList<>();

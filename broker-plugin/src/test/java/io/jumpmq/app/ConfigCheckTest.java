@@ -62,7 +62,7 @@ class ConfigCheckTest {
     }
 
     @Test
-    void anExpiredRootGetsNoWarningBesideARenewalWithItsKey() throws Exception {
+    void anExpiredRootGetsNoWarningIfTheFileAlsoHasItsRenewalWithTheSameKey() throws Exception {
         TestCertificate.of(folder, "own", 9);
         TestCertificate old = TestCertificate.authority(folder, "root", null, -1);
         String settings = """

@@ -27,7 +27,7 @@ class ContainerLimitTest {
     }
 
     @Test
-    void theLowestLimitAboveTheProcessCounts() throws IOException {
+    void theLowestLimitOfTheProcessCgroupAndItsAncestorsApplies() throws IOException {
         write("proc/self/cgroup", "1:name=systemd:/other\n0::/system.slice/jumpmq.service");
         write("sys/fs/cgroup/system.slice/memory.max", 2 * GIB);
         write("sys/fs/cgroup/system.slice/jumpmq.service/memory.max", 4 * GIB);

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Limits what a message of 1,000 bytes costs the broker, in counts that do not depend on the machine's load: the memory
  * that its threads allocate, how often they sleep, their read and write system calls, and the bytes appended to the
- * log. The limits are a quarter above the usual values when they were set. The margin is twice that for sleeps and for
- * calls in batches, which depend on timing. A change that exceeds a limit has made every message more expensive.
+ * log. Each limit is 25 % above the value that was usual when it was set, or 50 % for sleeps and for calls in batches,
+ * which depend on timing. A change that exceeds a limit has made every message more expensive.
  */
 @Tag("slow")
 class CostPerMessageTest {
@@ -205,13 +205,13 @@ class CostPerMessageTest {
     }
 
     @Test
-    void transientMessagesInBatches() throws IOException {
+    void transientMessagesInBatchesStayWithinTheCostLimits() throws IOException {
         send(CONSUME);
         cost(2_000, BATCH, TRANSIENT, this::awaitBodies).requireAtMost(1_600, 0.04, 0.15, 0);
     }
 
     @Test
-    void transientMessagesOneByOne() throws IOException {
+    void singleTransientMessagesStayWithinTheCostLimits() throws IOException {
         send(CONSUME);
         cost(5_000, 1, TRANSIENT, this::awaitBodies).requireAtMost(2_300, 2, 2.5, 0);
     }
@@ -224,14 +224,14 @@ class CostPerMessageTest {
     }
 
     @Test
-    void persistentMessagesInBatches() throws IOException {
+    void persistentMessagesInBatchesStayWithinTheCostLimits() throws IOException {
         send(new Method.ConfirmSelect(false));
         cost(500, BATCH, PERSISTENT, this::awaitConfirm).requireAtMost(1_950, 0.25, 0.2, 1_350);
     }
 
     /** Timing decides which messages are written to disk. The limits allow for half of them. */
     @Test
-    void persistentMessagesThatAreAcknowledgedAtOnce() throws IOException {
+    void persistentMessagesThatAreAcknowledgedAtOnceStayWithinTheCostLimits() throws IOException {
         send(new Method.ConfirmSelect(false));
         send(new Method.BasicConsume("q", "c", false, false, false, false, FieldTable.EMPTY));
         Cost cost = cost(4_000, 1, PERSISTENT, message -> {
@@ -247,7 +247,7 @@ class CostPerMessageTest {
 
     /** Each message costs one flush, because the record of what was flushed is written with the next message. */
     @Test
-    void persistentMessagesOneByOne() throws IOException {
+    void singlePersistentMessagesStayWithinTheCostLimits() throws IOException {
         send(new Method.ConfirmSelect(false));
         cost(2_000, 1, PERSISTENT, this::awaitConfirm).requireAtMost(4_550, 7.2, 6.3, 1_400);
     }

@@ -106,7 +106,7 @@ class CutLinkClientsTest {
     }
 
     @Test
-    void theNodeAtTheOtherEndOfACutClosesTheClientsOfClassicQueuesBehindIt() throws Exception {
+    void aNodeClosesTheClientsOfAClassicQueueWhoseNodeItCannotReach() throws Exception {
         channel(nodes.get(1)).queueDeclare("q", true, false, false, Map.of());
         Channel consumer = channel(nodes.get(0));
         CompletableFuture<String> cancel = new CompletableFuture<>();
@@ -163,7 +163,7 @@ class CutLinkClientsTest {
     }
 
     @Test
-    void anIsolatedNodeClosesOnlyTheConnectionsThatHoldKeys() throws Exception {
+    void anIsolatedNodeClosesOnlyConnectionsWithUnacknowledgedDeliveriesOfOrderedQueues() throws Exception {
         Channel holder = holder(nodes.get(2), "x-elastic");
         Channel active = holder(nodes.get(2), "x-single-active-consumer");
         Channel publisher = channel(nodes.get(2));

@@ -170,7 +170,7 @@ class DirectoryGoneTest {
     /** These changes affect the files that a message passes through. Other changes are detected within a second. */
     @ParameterizedTest
     @EnumSource(names = {"RENAMED", "REPLACED", "LOCK_DELETED", "LOCK_REPLACED", "SEGMENTS_DELETED"})
-    void nothingIsConfirmedAfterwards(Deed deed) throws Exception {
+    void nothingIsConfirmedAfterTheDirectoryHasChanged(Deed deed) throws Exception {
         try (JumpMq broker = start(folder.resolve("data"))) {
             Connection connection = connect(broker);
             Channel channel = connection.createChannel();

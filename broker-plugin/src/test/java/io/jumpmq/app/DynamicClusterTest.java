@@ -133,7 +133,7 @@ class DynamicClusterTest {
     }
 
     @Test
-    void aNameThatListsTwoClustersIsReported() throws Exception {
+    void aDnsNameThatListsNodesOfTwoClustersIsReported() throws Exception {
         hosts.set(NAME, 11);
         start(0, 11, "dns", 1).get();
         hosts.set(NAME, 12);

@@ -83,7 +83,7 @@ class ElasticClientsIT {
         assertThat(log.nacks).isPositive();
     }
 
-    /** Returns the node that was killed. */
+    /** Runs one round, and returns the node that was killed. */
     private NodeProcess round() throws Exception {
         NodeProcess leader = awaitLeader();
         List<NodeProcess> survivors =
@@ -120,7 +120,7 @@ class ElasticClientsIT {
         return nodes.stream().filter(node -> node.name.equals(name)).findFirst().orElseThrow();
     }
 
-    /** Consecutive consumers differ in library and node, so that each library is on each node. */
+    /** Adds consumers. Consecutive ones differ in library and node, so that each library is on each node. */
     private void scaleUp() throws Exception {
         while (consumers.size() < MOST) {
             for (int joined = 0; joined < FEWEST; joined++, started++) {
@@ -155,7 +155,7 @@ class ElasticClientsIT {
                 () -> published - log.check().processed <= messages);
     }
 
-    /** Each key gets several messages in a row, which a plain queue would reorder. */
+    /** Publishes several messages in a row for each key, which a plain queue would reorder. */
     private void publish(int count) {
         for (int sent = 0; sent < count; sent += BURST) {
             int key = random.nextInt(KEYS);

@@ -90,7 +90,7 @@ final class ElasticConsumer {
         return channel.getConnection()::abort;
     }
 
-    /** The listener hands each delivery to a thread pool, which keeps no order. */
+    /** Starts a Spring consumer. Its listener hands each delivery to a thread pool, which does not preserve order. */
     private AutoCloseable startSpring() {
         ExecutorService pool = Executors.newFixedThreadPool(4);
         CachingConnectionFactory factory = new CachingConnectionFactory(factory());
@@ -101,7 +101,7 @@ final class ElasticConsumer {
         container.setReceiveTimeout(50);
         container.setShutdownTimeout(100);
         container.setMessageListener((ChannelAwareMessageListener) (message, proxy) -> {
-            Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // The proxy would reconnect after a kill.
+            Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // Bypass Spring's proxy, which would reconnect.
             pool.execute(() -> process(channel, message.getMessageProperties().getDeliveryTag(), message.getBody()));
         });
         container.afterPropertiesSet();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Any node or router answers for an elastic queue, wherever it runs. */
+/** Any node or router answers API requests about an elastic queue, whichever node leads it. */
 @Tag("slow")
 class ElasticMembersTest {
     private static final String MEMBERS = "queues/%2f/orders/members";

@@ -95,7 +95,7 @@ class ElasticRouterTest extends RouterScenario {
 
     private Channel join(JumpMq at, String queue, Map<String, Object> arguments) throws Exception {
         Channel channel = channel(at);
-        channel.queueDeclare(queue, true, false, false, arguments); // Brings the router up to date.
+        channel.queueDeclare(queue, true, false, false, arguments); // Also updates the router's catalog.
         channel.basicConsume(
                 queue,
                 false,

@@ -151,7 +151,9 @@ class ElasticTypeIT {
         return key + " " + nextOfKey[key]++;
     }
 
-    /** The publisher's node survives, so that every message must be confirmed at the first attempt. */
+    /**
+     * Publishes with confirms. The publisher's node survives, so every message must be confirmed at the first attempt.
+     */
     private void publish(Channel channel) {
         AMQP.BasicProperties persistent =
                 new AMQP.BasicProperties.Builder().deliveryMode(2).build();

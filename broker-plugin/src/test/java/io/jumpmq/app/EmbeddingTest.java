@@ -36,7 +36,7 @@ class EmbeddingTest {
     @TempDir
     Path folder = Path.of("");
 
-    /** Such an application. It starts a broker with all its listeners, and uses it over their ports. */
+    /** The embedding application. It starts a broker with all its listeners, and uses it over their ports. */
     static final class Application {
         private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
@@ -111,7 +111,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void aBrokerNeedsNothingOfTheCommandLine() throws Exception {
+    void anEmbeddedBrokerRunsWithoutTheOptionalDependencies() throws Exception {
         List<String> optional = optional();
         assertThat(optional)
                 .containsExactlyInAnyOrder(

@@ -110,7 +110,7 @@ class EvictedClientsTest {
 
     /** The queue is on the evicted connection's node, so only the eviction returns its delivery. */
     @Test
-    void anEvictionCountsNothingAgainstADelivery() throws Exception {
+    void anEvictionDoesNotCountAsAFailedDelivery() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(nodes.get(2).uri());
         factory.setAutomaticRecoveryEnabled(false);
@@ -141,7 +141,7 @@ class EvictedClientsTest {
     }
 
     @Test
-    void ownersAreClosedWithConnectionForcedAndOthersStay() throws Exception {
+    void onlyOwnersOfExclusiveQueuesAreClosedWithConnectionForced() throws Exception {
         JumpMq third = nodes.get(2);
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(third.uri());

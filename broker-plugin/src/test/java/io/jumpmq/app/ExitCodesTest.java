@@ -65,7 +65,7 @@ class ExitCodesTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> wrongUsage() {
+    Stream<DynamicTest> anUnknownOptionGivesOneErrorLineAndTheUsageExitCode() {
         // The commands help and completion treat invalid arguments as a request for help.
         List<String> commands = new ArrayList<>(below("")
                 .filter(command -> !command.equals("help") && !command.equals("completion"))
@@ -90,7 +90,7 @@ class ExitCodesTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> aBrokerThatCannotBeReached() throws Exception {
+    Stream<DynamicTest> commandsExitWith3IfTheBrokerIsUnreachable() throws Exception {
         Path ring = folder.resolve("ring.json");
         run("ring", "set", "--file", ring.toString(), "q1=1");
         return Stream.of(
@@ -121,7 +121,7 @@ class ExitCodesTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> verbsOfABrokerThatCannotBeReached() throws Exception {
+    Stream<DynamicTest> verbsExitWithTheirDocumentedCodeIfTheBrokerIsUnreachable() throws Exception {
         Path definitions = Files.writeString(folder.resolve("definitions.json"), "{}");
         return Pattern.compile("^  (\\w+)(.*)$", Pattern.MULTILINE)
                 .matcher(run("ctl", "help").out())

@@ -210,7 +210,7 @@ class GeneratedConfigurationTest {
         write("rabbitmq.conf", settings.replace("= shop", "= renamed") + "load_definitions = " + definitions);
         Node first = node(startBitnami(0));
 
-        write("rabbitmq.conf", settings.replace("cluster_name = shop", "")); // Only the first pod makes the changes.
+        write("rabbitmq.conf", settings.replace("cluster_name = shop", "")); // Only the first pod has the new settings.
         ready(startBitnami(1));
         await().until(() -> first.clusterName().equals("renamed"));
         assertThat(first.broker().catalog().vhost("imported")).isNotNull();

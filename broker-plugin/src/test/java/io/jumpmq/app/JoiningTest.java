@@ -157,7 +157,7 @@ class JoiningTest {
 
     @Test
     void anExistingMemberStartsAlthoughItsDiscoveryNameDoesNotResolve() throws IOException {
-        // No resolver is asked for a malformed address.
+        // The name is malformed, so no DNS query is sent.
         Map<String, String> unknown = Map.of(
                 "cluster_formation.peer_discovery_backend", "dns", "cluster_formation.dns.hostname", "[unknown]");
         founder("a").close();
@@ -193,7 +193,10 @@ class JoiningTest {
         }
     }
 
-    /** The wiped node's name stays taken until the others have forgotten its old identity. */
+    /**
+     * Wipes the founding node, and lets it join again as a new node. Its name stays taken until the others have
+     * forgotten its old identity.
+     */
     private JumpMq wipeAndReplaceFounder(JumpMq b, JumpMq c) throws Exception {
         DiskStore.delete(folder.resolve("a"));
         Map<String, String> listed = Map.of(

@@ -80,7 +80,7 @@ final class KeyOrderLoad {
         process();
     }
 
-    /** A failover may repeat a message; only its first delivery counts. */
+    /** Processes one delivery and checks its order. A failover may repeat a message; only its first delivery counts. */
     private void process() throws Exception {
         assertThat(delivered.tryAcquire(Timeouts.SECONDS, TimeUnit.SECONDS))
                 .as("a delivery, with %d of %d messages processed", processed.cardinality(), published)

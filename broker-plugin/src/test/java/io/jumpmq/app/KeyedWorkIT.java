@@ -135,7 +135,10 @@ class KeyedWorkIT {
         return nodes.get(1).get("queues/%2F/" + queue);
     }
 
-    /** Every healthy key must advance, although about one in eight shares its bucket with a failing key. */
+    /**
+     * Runs half of the test's time, in which every healthy key must advance, although about one in eight shares its
+     * bucket with a failing key.
+     */
     private void runHalf(CompletableFuture<?> publisher) {
         long start = System.nanoTime();
         int[] before = IntStream.range(0, KEYS).map(log.check()::processedOf).toArray();
@@ -192,7 +195,7 @@ class KeyedWorkIT {
         clients.add(0, container::stop);
     }
 
-    /** Returns the number of distinct messages. */
+    /** Runs the Spring publisher, and returns the number of distinct messages that it sent. */
     private int publish(RabbitTemplate template) {
         int batch = 0;
         for (int failures = 0; Files.exists(failing); ) {

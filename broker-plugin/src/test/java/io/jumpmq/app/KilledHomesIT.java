@@ -28,7 +28,7 @@ class KilledHomesIT {
     private static final int MAX_MILLIS_BETWEEN = 200;
     private static final int QUEUES = 6;
 
-    /** Longer than a link takes to declare a silent node lost. */
+    /** How long a node is suspended: longer than a link takes to declare a silent node lost. */
     private static final int STANDSTILL_SECONDS = 8;
 
     @TempDir

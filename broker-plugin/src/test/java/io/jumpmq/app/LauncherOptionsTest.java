@@ -60,7 +60,7 @@ class LauncherOptionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"JUMPMQ_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"})
-    void aCollectorOrAHeapSizeOfTheUsersReplacesTheDefault(String variable) throws Exception {
+    void theUsersCollectorOrHeapSizeReplacesTheDefault(String variable) throws Exception {
         assertThat(javaArguments("--version", variable, "-Da=b -XX:+UseG1GC")).doesNotContain(SERIAL);
         assertThat(javaArguments("server", variable, "-XX:+UseZGC")).doesNotContain(SERIAL, "-XX:MaxNewSize=64m");
         assertThat(javaArguments("server", variable, "-XX:MaxRAMPercentage=75 -Xms1g -XX:+UsePerfData"))
@@ -70,7 +70,7 @@ class LauncherOptionsTest {
 
     @ParameterizedTest
     @CsvSource({"-Xms1g, true", "-Xmx40g, false", "-XX:MaxHeapSize=40g, false"})
-    void shortReferencesAreRequestedOnlyForTheDefaultHeapLimit(String option, boolean isRequested) throws Exception {
+    void compressedOopsAreRequestedOnlyWithTheDefaultHeapLimit(String option, boolean isRequested) throws Exception {
         assertThat(javaArguments("server", "JUMPMQ_JAVA_OPTS", option).contains("-XX:+UseCompressedOops"))
                 .isEqualTo(isRequested);
     }
@@ -139,7 +139,7 @@ class LauncherOptionsTest {
         "server, 2, -Xmx4g -javaagent:missing.jar, G1, 48",
         "router, 16, -XX:MaxRAM=24g, Serial, 64"
     })
-    void theCollectorFollowsTheMachine(String command, int cores, String options, String collector, int youngMb)
+    void theGarbageCollectorAndYoungGenerationSizeDependOnTheMachine(String command, int cores, String options, String collector, int youngMb)
             throws Exception {
         measureWithRealJava();
 

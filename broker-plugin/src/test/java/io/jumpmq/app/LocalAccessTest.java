@@ -85,18 +85,18 @@ class LocalAccessTest {
     }
 
     @Test
-    void otherVerbsAndExplicitUsersLogIn() {
+    void otherVerbsAndCommandsWithAnExplicitUserNeedAnOrdinaryLogin() {
         assertThat(ctl("list_users", uri + "/mq").err()).contains("login refused for user 'guest'");
         assertThat(ctl("ping --username eve", uri + "/mq").err()).contains("login refused for user 'eve'");
     }
 
     @Test
-    void anotherAddressDoesNotReachThisNode() {
+    void aCommandForAnotherPortDoesNotUseThisNodesLocalLogin() {
         assertThat(ctl("ping", "http://localhost:" + Ports.free()).err()).contains("connection refused");
     }
 
     @Test
-    void onlyTheSecretOpensTheLocalPortAndItOpensNoOther() throws IOException {
+    void theLocalPortAcceptsOnlyTheSecretAndTheManagementPortRefusesIt() throws IOException {
         assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         List<String> lines = Files.readAllLines(file);
         int localPort = Integer.parseInt(lines.get(1));

@@ -58,7 +58,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aLargeHeapIsCollectedOnlyIfTheNodeKeepsRunning() {
+    void aLargeHeapIsCollectedOnlyIfTheCollectionIsConcurrent() {
         for (boolean isConcurrent : List.of(false, true)) {
             MemoryRelease release = new MemoryRelease(isConcurrent);
             release.isDue(new Heap(1, 4096 * MIB, 0, 8192 * MIB, 4000 * MIB));
@@ -134,7 +134,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aHeapThatHasNotGrownStays() {
+    void aHeapThatHasHardlyGrownIsNotShrunk() {
         assertEquals(List.of(), releases(SMALL + 15 * MIB, 100, 0, 0, 0, 0, 0));
     }
 }

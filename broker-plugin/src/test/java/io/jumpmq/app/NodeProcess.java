@@ -171,7 +171,10 @@ final class NodeProcess {
         return votes;
     }
 
-    /** The reply to a change waits for the other nodes only briefly, so a busy one may apply it later. */
+    /**
+     * Waits until this node has the exchange's bindings. The reply to a change waits for the other nodes only briefly,
+     * so a busy one may apply it later.
+     */
     void awaitBindings(String exchange, int count) {
         await(
                 name + " has the bindings of " + exchange,

@@ -173,7 +173,7 @@ class OAuthLoginTest {
     }
 
     @Test
-    void theFirstBackendThatAdmitsAClientNamesIt() throws Exception {
+    void theFirstBackendThatAdmitsAClientDeterminesItsUserName() throws Exception {
         String token = issuer.token("scope", "mq.tag:management");
         for (String[] backendAndUser : new String[][] {{"auth_backends.0 = internal", "bob"}, {INTERNAL_TOO, "ada"}}) {
             start(backendAndUser[0]);
@@ -203,7 +203,7 @@ class OAuthLoginTest {
     }
 
     @Test
-    void aConnectionEndsWithItsTokenUnlessThatIsRefreshed() throws Exception {
+    void aConnectionIsClosedWhenItsTokenExpiresWithoutARefresh() throws Exception {
         start();
         String token = issuer.token("scope", ALL, "exp", inAnHour);
         Connection refreshed = connect("", token);

@@ -161,7 +161,7 @@ class OldStoreTest {
 
     @ParameterizedTest
     @MethodSource("singleNodes")
-    void aDirectoryOfAReleaseOpensWhole(String fixture, @TempDir Path directory) throws Exception {
+    void aDataDirectoryOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path directory) throws Exception {
         unpack(fixture + ".zip", directory);
         assertPassesStoreCheck(directory);
         for (int start = 0; start < 2; start++) {
@@ -203,7 +203,7 @@ class OldStoreTest {
         assertThat(said).containsOnlyOnce("Quorum queue 'quorum'");
     }
 
-    /** Returns what the dry run printed. */
+    /** Migrates a directory offline after a dry run, and returns what the dry run printed. */
     private static String migrate(Path directory, int format) throws IOException {
         String name = directory.toString();
         String before = CommandLineRun.of("store", "dump", name).out();
@@ -220,7 +220,7 @@ class OldStoreTest {
     @ParameterizedTest
     @MethodSource("clusters")
     @Tag("slow")
-    void aClusterOfAReleaseOpensWhole(String fixture, @TempDir Path folder) throws Exception {
+    void aClusterOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path folder) throws Exception {
         unpack(fixture + ".zip", folder);
         for (String node : List.of("n1", "n2", "n3")) {
             assertPassesStoreCheck(folder.resolve(node));
@@ -239,7 +239,7 @@ class OldStoreTest {
     /** The release was killed while it moved 3,000 messages from n1 to n2. Both have those that n2 had not confirmed. */
     @Test
     @Tag("slow")
-    void aMoveOfAReleaseIsFinishedWithLaterMessagesBehindItsBacklog(@TempDir Path folder) throws Exception {
+    void aQueueMoveThatAnEarlierReleaseBeganIsFinishedInOrder(@TempDir Path folder) throws Exception {
         unpack("0e52d9b-moving.zip", folder);
         assertThat(migrate(folder.resolve("n3"), 2)).contains("The move of queue 'orders'");
         runCluster(folder, addresses(), nodes -> {
@@ -308,7 +308,10 @@ class OldStoreTest {
         assertThat(check.code()).as(check.toString()).isZero();
     }
 
-    /** Messages are taken at the second start only, to show that what the first start converted has lasted. */
+    /**
+     * Asserts that the nodes have the fixture's contents. Messages are taken at the second start only, to show that
+     * what the first start converted has lasted.
+     */
     private static void assertHolds(String fixture, List<JumpMq> nodes, boolean takeMessages) throws Exception {
         JsonNode expected =
                 new ObjectMapper().readTree(STORES.resolve(fixture + ".json").toFile());
@@ -335,12 +338,12 @@ class OldStoreTest {
         }
     }
 
-    /** Replication came with the same release as elastic queues. */
+    /** Whether the fixture's release replicated queues. Replication came with the same release as elastic queues. */
     private static boolean hasReplicas(JsonNode expected) {
         return expected.path("messages").has("elastic-quorum");
     }
 
-    /** All delayed messages but one have become due since the recording. */
+    /** Waits for the delayed messages to be routed. All but one have become due since the recording. */
     private static void awaitDueMessages(Endpoint node) {
         await().untilAsserted(() -> assertThat(node.get("exchanges/shop/delayed")
                         .path("messages_delayed")
@@ -349,8 +352,9 @@ class OldStoreTest {
     }
 
     /**
-     * A quorum queue keeps order among its urgent messages (priority 5 here) and among the others; the releases ignored priority.
-     * If it has grown to several replicas during the first start, the second one flags all its messages as redelivered.
+     * Normalizes a queue's messages for comparison. A quorum queue keeps order among its urgent messages (priority 5
+     * here) and among the others; the releases ignored priority. If it has grown to several replicas during the first
+     * start, the second one flags all its messages as redelivered.
      */
     private static JsonNode comparable(JsonNode messages, boolean isReplicated) {
         ObjectNode sorted = messages.deepCopy();
@@ -365,7 +369,10 @@ class OldStoreTest {
         return sorted;
     }
 
-    /** Objects may have gained fields since the release; everything else is equal, and in the same order. */
+    /**
+     * Asserts that a document equals the expected one, including its order, except that objects may have gained fields
+     * since the release.
+     */
     private static void assertContains(JsonNode actual, JsonNode expected, String path) {
         if (expected.isObject()) {
             expected.properties()

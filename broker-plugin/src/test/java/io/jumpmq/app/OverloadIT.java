@@ -123,11 +123,11 @@ class OverloadIT {
         }
         process.destroy();
         assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
-        drain.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS)); // It writes the rest of the log.
+        drain.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS)); // That thread copies the rest of the log.
     }
 
     @Test
-    void halfSentMessagesOfManyConnections() throws Exception {
+    void halfSentMessagesOfManyConnectionsDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(14, out -> {
                 announce(out, 1, 16 << 20);
@@ -137,7 +137,7 @@ class OverloadIT {
     }
 
     @Test
-    void halfSentMessagesOnManyChannels() throws Exception {
+    void halfSentMessagesOnManyChannelsDoNotHarmOtherClients() throws Exception {
         during(
                 "CONTENT_TOO_LARGE - partially received and uncommitted messages of this connection",
                 () -> attack(1, out -> {
@@ -152,7 +152,7 @@ class OverloadIT {
     }
 
     @Test
-    void halfSentFrames() throws Exception {
+    void halfSentFramesDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(1_000, out -> {
                 announce(out, 1, FRAME_BYTES);
@@ -165,7 +165,7 @@ class OverloadIT {
     }
 
     @Test
-    void transactionsThatAreNotCommitted() throws Exception {
+    void uncommittedTransactionsDoNotHarmOtherClients() throws Exception {
         during("RESOURCE_ERROR - this connection holds", () -> {
             attack(10, out -> {
                 FrameWriter.method(out, 1, new Method.TxSelect());
@@ -178,7 +178,7 @@ class OverloadIT {
     }
 
     @Test
-    void deliveriesAndReturnsThatAreNotRead() throws Exception {
+    void unreadDeliveriesAndReturnsDoNotHarmOtherClients() throws Exception {
         during("", () -> {
             for (int i = 0; i < 8; i++) {
                 String queue = "unread-" + i;
@@ -203,7 +203,7 @@ class OverloadIT {
     }
 
     @Test
-    void definitionsThatAreLargerThanTheHeapAllows() throws Exception {
+    void definitionsThatAreTooLargeForTheHeapAreRefused() throws Exception {
         List<Integer> codes = Collections.synchronizedList(new ArrayList<>());
         during("", () -> {
             for (int i = 0; i < 4; i++) {

@@ -100,7 +100,7 @@ class PeerCertificatesTest {
     }
 
     @Test
-    void settingsRelaxAllRulesButTheDates() throws Exception {
+    void settingsCanRelaxEveryCertificateCheckExceptTheValidityDates() throws Exception {
         assertThat(admitted(
                         AMQP,
                         "TLSv1.2",

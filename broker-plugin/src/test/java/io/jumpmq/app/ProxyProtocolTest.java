@@ -30,7 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The addresses in the headers are only text: every socket here is on the loopback address. */
+/**
+ * The PROXY protocol on AMQP listeners. The addresses in the headers are only text: every socket here is on the
+ * loopback address.
+ */
 class ProxyProtocolTest {
     private static final String V1 = "PROXY TCP4 192.0.2.1 192.0.2.2 40000 5672";
     private static final String V2 = "0d0a0d0a000d0a515549540a";
@@ -100,7 +103,7 @@ class ProxyProtocolTest {
         "PROXY UNKNOWN, \"peer_host\":\"127.0.0.1\"",
         V2 + "20000000, \"peer_host\":\"127.0.0.1\""
     })
-    void operatorsSeeTheAddressesOfTheHeader(String header, String shown) throws Exception {
+    void operatorsSeeTheAddressesFromTheProxyHeader(String header, String shown) throws Exception {
         try (Connection connection = connect(header, "remote")) {
             assertThat(connection.createChannel().isOpen()).isTrue();
             assertThat(connections()).contains(shown);

@@ -7,8 +7,9 @@ import java.util.Collection;
 import org.awaitility.Awaitility;
 
 /**
- * A node is ready once it reaches a majority, and a partition may heal for some nodes before others. Until two nodes are linked, the
- * classic queues of one answer 404 through the other.
+ * Waits until a cluster's queues are reachable through a connection. A node is ready once it reaches a majority, and a
+ * partition may heal for some nodes before others. Until two nodes are linked, the classic queues of one answer 404
+ * through the other.
  */
 final class Reachable {
     private Reachable() {}

@@ -14,13 +14,15 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Released commands, flags with their defaults, and exit codes are still there: see {@link ReleasedList}. */
+/**
+ * Checks that the commands, flags, defaults and exit codes of earlier releases still exist. See {@link ReleasedList}.
+ */
 class ReleasedCommandLineTest {
     private static final Set<Class<?>> NUMBERS =
             Set.of(int.class, long.class, double.class, Integer.class, Long.class, Double.class);
 
     @Test
-    void commandsFlagsAndExitCodes() throws Exception {
+    void releasedCommandsFlagsAndExitCodesStillExist() throws Exception {
         ReleasedList commands = new ReleasedList("commands.txt");
         add(commands, "jumpmq", rootCommand());
         Pattern.compile("(?m)^  (\\w+)")
@@ -30,7 +32,7 @@ class ReleasedCommandLineTest {
         commands.verify();
     }
 
-    /** Adds a command of its own to the program's, to reach their common parent. */
+    /** Returns the root command. It adds a dummy subcommand, and takes that one's parent. */
     private static CommandSpec rootCommand() {
         Console console = new Console(
                 InputStream.nullInputStream(),

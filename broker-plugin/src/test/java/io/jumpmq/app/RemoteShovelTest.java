@@ -135,7 +135,7 @@ class RemoteShovelTest {
     }
 
     @Test
-    void itTriesTheNextUriWhenAServerIsSilent() throws Exception {
+    void aShovelTriesTheNextUriWhenAServerIsSilent() throws Exception {
         JumpMq other = start(builder());
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String first = uri(silent.getLocalPort()) + "?connection_timeout=200";

@@ -83,7 +83,7 @@ class ReplicatedQueuesIT {
 
     @Test
     @Timeout(value = 6, unit = TimeUnit.HOURS) // Long enough for hundreds of kills; each wait has its own limit.
-    void clientsNoticeOnlyPauses() throws Exception {
+    void noFaultCausesALostMessageANackOrACancel() throws Exception {
         for (int round = 1; round <= ROUNDS; round++) {
             for (int i = 1; i <= KILLS; i++) {
                 kill(i % 10 == 0 ? cluster.all() : List.of(anyLeader()));
@@ -151,7 +151,10 @@ class ReplicatedQueuesIT {
         leader.signal("CONT");
     }
 
-    /** After a hand-over and back, the leader has to read its backlog from the damaged file. */
+    /**
+     * Flips a bit in the log of a queue's leader. After a leader transfer and back, that node has to read its backlog
+     * from the damaged file.
+     */
     private void flipBit(String queue) throws Exception {
         NodeProcess leader = anyLeader();
         NodeProcess other = cluster.others(leader).get(0);

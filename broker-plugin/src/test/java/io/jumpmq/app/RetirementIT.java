@@ -43,7 +43,7 @@ class RetirementIT {
     private static final int BODY_BYTES = 400;
     private static final int BATCH = 500;
 
-    /** Keys of the first of three buckets. */
+    /** Keys that fall into the first of three buckets. */
     private static final List<String> KEYS_OF_A = IntStream.range(0, 10 * KEYS)
             .mapToObj(i -> "key-" + i)
             .filter(key -> HashAlgorithm.JUMP.bucket(HashAlgorithm.JUMP.hash(key.getBytes(UTF_8)), 3) == 0)
@@ -61,7 +61,7 @@ class RetirementIT {
     private final List<NodeProcess> nodes = new ArrayList<>();
     private final List<Connection> connections = new ArrayList<>();
 
-    // A message's number gives its key. The consumers' threads share these under the lock of this.
+    // A message's key is derived from its number. The consumers' threads share these fields, guarded by this.
     private final BitSet received = new BitSet();
     private final int[] lastOfKey = new int[KEYS];
     private int overtaken;
@@ -210,7 +210,10 @@ class RetirementIT {
         channel.queueBind(queue, "orders", "1");
     }
 
-    /** A nack fails the test: the publisher's node survives, and resends to the next leader by itself. */
+    /**
+     * Publishes while the condition holds. A nack fails the test: the publisher's node survives, and resends to the
+     * next leader by itself.
+     */
     private void publishWhile(Channel channel, BooleanSupplier condition) {
         try {
             while (condition.getAsBoolean()) {
@@ -243,7 +246,7 @@ class RetirementIT {
         return received.nextClearBit(0);
     }
 
-    /** Fails only if there is no progress for a long time. */
+    /** Waits until this many messages have arrived. It fails only if there is no progress for a long time. */
     private void awaitReceived(int count) {
         while (firstMissing() < count) {
             int missing = firstMissing();

@@ -41,7 +41,7 @@ class RollingUpgradeIT {
 
     @Test
     void noConfirmedMessageIsLostAndAllNodesRouteAlike(@TempDir Path folder) throws Exception {
-        ServerJar.command(List.of()); // Prepares this build now, so that no node stays down for it.
+        ServerJar.command(List.of()); // Prepares this build's jar now, so that no node is down while that happens.
         NodeProcess.startThree(folder, processes, release);
         List<NodeProcess> nodes = List.copyOf(processes);
         assertThat(nodes.get(0).get("overview").path("product_version").asText())
@@ -73,7 +73,10 @@ class RollingUpgradeIT {
         }
     }
 
-    /** All nodes are upgraded, but the router could not read an elastic queue. */
+    /**
+     * Asserts that declaring an elastic queue is refused while the old router, which could not read one, is still
+     * running.
+     */
     private static void assertRouterIsProtected(NodeProcess node, NodeProcess router) {
         NodeProcess.await("a refusal that names the router", () -> {
             HttpResponse<String> answer = node.ask("PUT", "queues/%2F/elastic", ELASTIC);
@@ -104,7 +107,10 @@ class RollingUpgradeIT {
         return queues;
     }
 
-    /** Waits until all clients make progress, any node may stop, and all route alike after a change through one. */
+    /**
+     * Waits until all clients make progress and any node may be stopped. Then it changes a ring through one node, and
+     * waits until all route alike.
+     */
     private void awaitService(NodeProcess through, List<ClusterLoad> loads) {
         loads.forEach(ClusterLoad::awaitProgress);
         for (NodeProcess node : processes.subList(0, 3)) {

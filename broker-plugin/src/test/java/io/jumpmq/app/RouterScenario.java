@@ -136,7 +136,7 @@ abstract class RouterScenario {
             channel.queueDeclare(name + i, true, false, false, Map.of("x-queue-type", queueType));
             channel.queueBind(name + i, name, "1");
         }
-        channel(router).exchangeDeclare(name, "x-consistent-hash", true); // Brings the router up to date.
+        channel(router).exchangeDeclare(name, "x-consistent-hash", true); // Updates the router's catalog.
     }
 
     static List<GetResponse> drain(Channel channel, String queue) throws IOException {

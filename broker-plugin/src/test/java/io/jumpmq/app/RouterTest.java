@@ -133,7 +133,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void aDirectReplyFindsItsWayBackToARouter() throws Exception {
+    void aDirectReplyReachesAClientOfARouter() throws Exception {
         for (JumpMq at : List.of(node, otherRouter)) {
             Channel server = channel(at);
             String requests = server.queueDeclare("", false, false, true, null).getQueue();
@@ -311,7 +311,7 @@ class RouterTest extends RouterScenario {
 
     @Test
     @Order(Order.DEFAULT + 1) // Last, since the node stays down.
-    void losingTheUplinkClosesOnlyTheOwnersOfExclusiveQueues() throws Exception {
+    void whenItsUplinkNodeStopsARouterClosesOnlyTheOwnersOfExclusiveQueues() throws Exception {
         Channel owner = channel(router);
         String exclusive = owner.queueDeclare().getQueue();
         Channel publisher = channel(router);

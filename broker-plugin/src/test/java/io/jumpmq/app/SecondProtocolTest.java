@@ -117,7 +117,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void onePortSpeaksBothAtTheSameTime() throws Exception {
+    void onePortServesBothProtocolsAtTheSameTime() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
         try (Socket ping = connect()) {
@@ -165,7 +165,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void bothAreSpokenThroughTls() throws Exception {
+    void bothProtocolsWorkOverTls() throws Exception {
         TestCertificate certificate = TestCertificate.of(directory, "server", 90);
         JumpMq.Builder settings = JumpMq.builder()
                 .port(-1)
@@ -227,7 +227,7 @@ class SecondProtocolTest {
     }
 
     @Test
-    void aRestartFindsMessagesInTheirFormats() throws Exception {
+    void messagesKeepTheirFormatsAcrossARestart() throws Exception {
         try (Connection connection = amqp();
                 Channel channel = connection.createChannel()) {
             channel.queueDeclare("q", true, false, false, Map.of());

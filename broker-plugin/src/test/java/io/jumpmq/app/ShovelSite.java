@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** A broker as a test of shovels uses it. The bodies of its messages are numbers. */
+/** A broker with helper methods for the tests of shovels. The bodies of its messages are numbers. */
 final class ShovelSite implements AutoCloseable {
     static final String PARAMETER = "parameters/shovel/%2F/s";
     static final String STATUS = "shovels/vhost/%2F/s";

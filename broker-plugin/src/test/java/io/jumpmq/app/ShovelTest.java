@@ -19,7 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Shovels within one broker. Most tests run twice: with direct ends, and with ends that connect to the broker's port. */
+/**
+ * Shovels within one broker. Most tests run twice: with a shovel that uses the broker directly, and with one that
+ * connects to its AMQP port.
+ */
 class ShovelTest {
     private static final String A_TO_B = "'src-queue': 'a', 'dest-queue': 'b'";
 
@@ -58,7 +61,7 @@ class ShovelTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void itDeclaresItsQueueAndMovesMessagesInOrder(boolean connects) throws Exception {
+    void aShovelDeclaresItsQueueAndMovesMessagesInOrder(boolean connects) throws Exception {
         site.publish("", "a", 0, 200);
         declare(connects, A_TO_B + ", 'src-prefetch-count': 7, 'dest-queue-args': {'x-max-priority': 3}");
         site.awaitStatus("state", "running");
@@ -80,7 +83,7 @@ class ShovelTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anExchangeSourceKeepsTheKeyAndAddsPropertiesAndHeaders(boolean connects) throws Exception {
+    void aShovelFromAnExchangeKeepsTheRoutingKeyAndAddsPropertiesAndHeaders(boolean connects) throws Exception {
         site.channel.queueBind("a", "amq.direct", "eu.order");
         declare(connects, """
             'src-exchange': 'amq.topic', 'src-exchange-key': 'eu.*', 'dest-exchange': 'amq.direct',
@@ -125,7 +128,7 @@ class ShovelTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void itDeletesItselfAfterANumberOfMessagesOrTheQueueLength(boolean connects) throws Exception {
+    void aShovelDeletesItselfAfterANumberOfMessagesOrTheInitialQueueLength(boolean connects) throws Exception {
         site.publish("", "a", 0, 50);
         declare(connects, A_TO_B + ", 'src-delete-after': 20");
         awaitDeletion();
@@ -182,7 +185,7 @@ class ShovelTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aMissingPredeclaredQueueStopsItUntilARestart(boolean connects) throws Exception {
+    void aMissingPredeclaredQueueStopsTheShovelUntilItIsRestarted(boolean connects) throws Exception {
         site.publish("", "a", 0, 1);
         declare(connects, A_TO_B + ", 'dest-predeclared': true, 'reconnect-delay': 0");
         site.awaitStatus("reason", "no queue");
@@ -195,7 +198,7 @@ class ShovelTest {
     }
 
     @Test
-    void itHasTheCurrentPermissionsOfItsDeclarer() throws Exception {
+    void aShovelActsWithTheCurrentPermissionsOfItsDeclarer() throws Exception {
         site.api
                 .put("users/ann", "{\"password\": \"secret\", \"tags\": \"policymaker\"}")
                 .expect(201);
@@ -214,7 +217,7 @@ class ShovelTest {
     }
 
     @Test
-    void deletingItsVirtualHostStopsIt() throws Exception {
+    void deletingAVirtualHostStopsItsShovel() throws Exception {
         site.api.put("vhosts/other", "{}").expect(201);
         site.api.put("parameters/shovel/other/s", """
             {"value": {"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}}""").expect(201);

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Publishes through a router that has not yet heard of a change which a node has already answered. */
+/**
+ * Publishes through a router that has not yet received a catalog change which a node has already confirmed to its
+ * client.
+ */
 @Tag("slow")
 class StaleRouterTest extends RouterScenario {
     private static final Map<String, Object> HEADERS = Map.of("colour", "red");
@@ -42,12 +45,12 @@ class StaleRouterTest extends RouterScenario {
     /** A channel to the router, which has all changes so far and gets no later one. */
     private Channel staleChannel() throws Exception {
         Channel channel = channel(router);
-        channel.exchangeDeclare("latest", "fanout"); // The answer brings the router up to date.
+        channel.exchangeDeclare("latest", "fanout"); // The reply updates the router's catalog.
         freezeCatalog();
         return channel;
     }
 
-    /** Publishes while the router is stale, and waits for the confirm after it may catch up. */
+    /** Publishes while the router's catalog is stale, then lets the router catch up, and waits for the confirm. */
     private void publish(Channel stale, String exchange, String key) throws Exception {
         stale.basicPublish(exchange, key, RED, new byte[1]);
         stale.basicQos(0); // The router has routed the message.

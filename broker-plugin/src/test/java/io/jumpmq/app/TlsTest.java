@@ -45,7 +45,7 @@ class TlsTest {
 
     private static TestCertificate server;
 
-    /** A listener that asks for client certificates uses Java's TLS. */
+    /** The TLS implementations to test. A listener that asks for client certificates uses Java's. */
     enum Provider {
         BORING_SSL,
         JAVA;
@@ -107,7 +107,7 @@ class TlsTest {
     }
 
     @Test
-    void plainInputStaysOutOfTheLog() throws Exception {
+    void plaintextSentToATlsPortIsNotCopiedToTheLog() throws Exception {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         Logger connections = (Logger) LoggerFactory.getLogger("jumpmq.connection");
         log.start();
@@ -188,7 +188,7 @@ class TlsTest {
         try (JumpMq broker = start(provider.tls());
                 Socket plain = new Socket("localhost", broker.port()) {
                     @Override
-                    public void shutdownOutput() {} // Java's TLS would send a FIN as well.
+                    public void shutdownOutput() {} // Suppresses the FIN that Java's TLS would send.
                 };
                 Socket secure =
                         server.trust().getSocketFactory().createSocket(plain, "localhost", broker.port(), false)) {

@@ -198,7 +198,7 @@ class TokenVerificationTest {
     }
 
     @Test
-    void aScopeMapOrAClaimNamedLikeAPathCountsOnlyIfConfigured() throws Exception {
+    void aScopeMapOrAClaimWithDotsInItsNameGrantsScopesOnlyIfConfigured() throws Exception {
         Object[] claims = {
             "scope",
             Map.of("mq", "read:*/a"),
@@ -333,7 +333,7 @@ class TokenVerificationTest {
     }
 
     @Test
-    void unusableSettingsAreNamed() {
+    void theErrorForAnUnusableSettingNamesIt() {
         Map.of(
                         "jwks_uri = http://keys.invalid",
                         "must be an https URL",

@@ -38,7 +38,7 @@ class WaitDrainedClusterTest {
     }
 
     @Test
-    void theWaitCoversAStaleRouterAndANewLeaderAndFailsWithoutANode() throws Exception {
+    void waitDrainedWorksDespiteAStaleRouterAndALeaderChangeButFailsIfANodeIsDown() throws Exception {
         Path secret = folder.resolve("secret");
         brokers.addAll(EmbeddedCluster.start(3, folder, Map.of("cluster.secret_file", secret.toString())));
         JumpMq asked = brokers.get(0);
@@ -55,7 +55,7 @@ class WaitDrainedClusterTest {
         Channel direct = channel(asked);
         direct.queueDeclare("new", true, false, false, null);
         Channel viaRouter = channel(router);
-        viaRouter.exchangeDeclare("x", "x-consistent-hash", true); // Brings the router up to date.
+        viaRouter.exchangeDeclare("x", "x-consistent-hash", true); // Updates the router's catalog.
         publish(viaRouter, 3);
         publish(direct, 2);
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Zones from the settings of real nodes to the API and the command line. */
+/** The zones in the settings of real nodes appear in the API and on the command line. */
 @Tag("slow")
 class ZonedClusterTest {
     private static final String QUORUM = "{\"durable\":true,\"arguments\":{\"x-queue-type\":\"quorum\"}}";
@@ -51,7 +51,7 @@ class ZonedClusterTest {
     }
 
     @Test
-    void aQueueReportsItsMajorityZoneUntilAReplicaMoves() throws IOException {
+    void aQueueWithMostReplicasInOneZoneReportsThatUntilAReplicaMoves() throws IOException {
         for (String zone : List.of("a", "a", "b")) {
             startIn(zone);
         }

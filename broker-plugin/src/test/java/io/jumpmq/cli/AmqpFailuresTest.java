@@ -88,27 +88,27 @@ class AmqpFailuresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY, "perf", "perf --amqp10 --predeclared"})
-    void handshakeTimeout(String command) {
+    void aHandshakeTimeoutIsReportedInOneLine(String command) {
         assertFails(
                 command + " --uri " + silentUri(), ExitCodes.REFUSED, "timed out before the AMQP handshake completed");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY, "perf"})
-    void invalidTimeout(String command) {
+    void anInvalidConnectionTimeoutIsAUsageError(String command) {
         String uri = uri(refusing.getLocalPort()) + "?connection_timeout=soon";
         assertFails(command + " --uri " + uri, ExitCodes.USAGE, "--uri");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY})
-    void connectionRefused(String command) {
+    void aRefusedConnectionIsReportedInOneLine(String command) {
         assertFails(command + " --uri " + uri(refusing.getLocalPort()), ExitCodes.REFUSED, "connection refused");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY})
-    void wrongPassword(String command) {
+    void aWrongPasswordIsReportedInOneLine(String command) {
         try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
             assertFails(command + " --uri " + uri(broker.port()), ExitCodes.REFUSED, "ACCESS_REFUSED");
         }
@@ -116,7 +116,7 @@ class AmqpFailuresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", UNIFORMITY})
-    void invalidUri(String command) {
+    void anInvalidUriIsReportedInOneLine(String command) {
         String uri = uri(refusing.getLocalPort()).replace("amqp:", "http:");
         assertFails(command + " --uri " + uri, ExitCodes.USAGE, "--uri must be an AMQP URI");
     }

@@ -97,7 +97,7 @@ class ManagementCommandsTest {
         return factory.newConnection();
     }
 
-    // ring
+    // The ring commands.
 
     @Test
     void aRingIsShown() throws Exception {
@@ -281,7 +281,7 @@ class ManagementCommandsTest {
         return file;
     }
 
-    // uniformity
+    // The uniformity command.
 
     @Test
     void theUniformityTestRunsAgainstABroker() {
@@ -346,7 +346,7 @@ class ManagementCommandsTest {
         }
     }
 
-    // ctl. The expected output was printed by rabbitmqctl 3.10.8.
+    // The ctl verbs. The expected output was printed by rabbitmqctl 3.10.8.
 
     @Test
     void listsLookAsRabbitmqctlPrintsThem() throws Exception {
@@ -635,7 +635,7 @@ class ManagementCommandsTest {
     }
 
     @Test
-    void theClusterIsNamed() {
+    void theClusterNameCanBeSet() {
         assertThat(ok("ctl", "set_cluster_name", "shop").out()).isEqualTo("Setting cluster name to shop ...\n");
         assertThat(ok("ctl", "cluster_status").out()).contains("Cluster name: shop\n");
         assertThat(ok("ctl", "-q", "list_global_parameters").out()).contains("cluster_name\t\"shop\"\n");

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Names stay text on a terminal, and stay distinguishable. */
+/** User-chosen names cannot control a terminal, and similar names stay distinguishable in the output. */
 class NamesInOutputTest {
     private static final String NAME = "red\u001b[31m\u009b2J\u007f\u0007\u202e";
     private static final String CONTROL = "[\\p{Cc}\\p{Cf}&&[^\\t\\n]]";
@@ -64,7 +64,7 @@ class NamesInOutputTest {
     }
 
     @Test
-    void onlyTheConsoleMovesTheCursor() {
+    void theConsoleSendsItsOwnControlSequencesButEscapesThoseInText() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
         Console console = new Console(InputStream.nullInputStream(), out, new PrintWriter(err), true, false);

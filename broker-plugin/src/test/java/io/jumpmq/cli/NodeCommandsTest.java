@@ -159,7 +159,7 @@ class NodeCommandsTest {
     }
 
     @Test
-    void onlyAnAdministratorStopsAndStarts() {
+    void onlyAnAdministratorMayStopAndStartTheBroker() {
         assertThat(runAs("watcher:secret", "stop_app").err()).contains("Not administrator user");
         ok("stop_app");
         assertThat(runAs("guest:wrong", "start_app").err()).contains("login refused");

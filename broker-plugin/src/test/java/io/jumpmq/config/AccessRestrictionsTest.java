@@ -86,7 +86,7 @@ class AccessRestrictionsTest {
     }
 
     @Test
-    void backendsInErlangTermsCountToo() throws IOException {
+    void authBackendsInAdvancedConfigAndErlangArgumentsAreCheckedToo() throws IOException {
         Path advanced = folder.resolve("advanced.config");
         Files.writeString(advanced, "% {auth_backends, [ldap]}\n[].");
         assertThat(read("").warnings()).isEmpty();

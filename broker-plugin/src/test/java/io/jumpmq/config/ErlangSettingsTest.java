@@ -76,7 +76,7 @@ class ErlangSettingsTest {
                 "ERL_FLAGS",
                 "ERL_ZFLAGS"
             })
-    void eachVariableIsRead(String variable) {
+    void eachVariableWithErlangArgumentsIsRead(String variable) {
         Settings settings = new Settings.Builder(Map.of(variable, "-rabbit heartbeat 7"))
                 .environment()
                 .build();
@@ -131,7 +131,7 @@ class ErlangSettingsTest {
     }
 
     @Test
-    void aVariableOrAFlagNamesAFile() throws IOException {
+    void aVariableOrAnErlangFlagCanNameTheAdvancedConfigFile() throws IOException {
         Path other = Files.writeString(folder.resolve("other.config"), "[{rabbit, [{heartbeat, 7}]}].");
         for (Settings settings : List.of(
                 files("", "not read", Map.of("RABBITMQ_ADVANCED_CONFIG_FILE", other.toString())),

@@ -48,7 +48,7 @@ public final class DiskLimit {
         }
     }
 
-    /** Returns the sorted durations of the flushes, in nanoseconds. */
+    /** Writes and flushes {@code count} blocks, and returns the sorted durations in nanoseconds. */
     private static long[] run(FileChannel channel, int size, int count) throws IOException {
         ByteBuffer data = ByteBuffer.allocateDirect(size);
         long[] nanos = new long[count];

@@ -42,7 +42,7 @@ public final class ElasticMembers {
     private final Map<Integer, Channel> members = new HashMap<>();
     private final Semaphore arrivals = new Semaphore(0);
 
-    /** By key, the member that received it last. {@link #arrivals} publishes the writes. */
+    /** By key, the member that received it last. {@link #arrivals} makes the writes visible to the main thread. */
     private final int[] owners;
 
     private volatile boolean isStalled;
@@ -111,7 +111,10 @@ public final class ElasticMembers {
                 .count();
     }
 
-    /** The first member keeps the same buckets whenever 11 others have joined it, so the backlog will be its alone. */
+    /**
+     * Gives the first member a backlog that it never acknowledges. That member gets the same buckets whenever 11 others
+     * have joined it, so the backlog will be its alone.
+     */
     private void stall(int backlog, int bytes) throws Exception {
         for (int member = 0; member < MEMBERS; member++) {
             join(member, false);
@@ -168,7 +171,10 @@ public final class ElasticMembers {
         control.queueDelete(name);
     }
 
-    /** The queue answers a message count only after the change, so the time includes all its work, and four round trips. */
+    /**
+     * The median time of one join and one leave. The queue answers a message count only after a change, so the time
+     * includes all its work, and four round trips.
+     */
     private double medianChangeMicros(int member) throws Exception {
         long[] nanos = new long[CHANGES];
         for (int i = 0; i < CHANGES; i++) {
@@ -231,7 +237,7 @@ public final class ElasticMembers {
         }
     }
 
-    /** The routing keys are those of {@code jumpmq perf}. */
+    /** Publishes messages with these keys, in the routing key format of {@code jumpmq perf}. */
     private void publish(int[] keys, int count, int bytes) throws Exception {
         byte[] body = new byte[bytes];
         for (int sent = 1; sent <= count; sent++) {

@@ -87,7 +87,10 @@ public final class OrderedRings {
         }
     }
 
-    /** The machine's speed drifts, so the rings take turns, and each goes first in every other round. */
+    /**
+     * Compares the CPU per message of an ordered and a plain ring. The machine's speed drifts, so the rings take turns,
+     * and each goes first in every other round.
+     */
     private static void compareCpu(
             OrderedRings ordered, OrderedRings plain, List<ProcessHandle> brokers, int rounds, int seconds)
             throws Exception {
@@ -124,7 +127,10 @@ public final class OrderedRings {
                 .sum();
     }
 
-    /** Windows with and without a change alternate; those without show the machine's own pauses. */
+    /**
+     * Measures the longest latency of both rings while one changes. Time windows with and without a change alternate;
+     * those without show the machine's own pauses.
+     */
     private static void measurePauses(OrderedRings changed, OrderedRings other, Channel operator, int rounds)
             throws Exception {
         Map<String, List<Double>> longest = new TreeMap<>();
@@ -149,7 +155,7 @@ public final class OrderedRings {
         longest.forEach((name, millis) -> print("longest latency of the " + name + ", ms", millis));
     }
 
-    /** Each ring gets a message every millisecond. */
+    /** Publishes one message every millisecond to each ring. */
     private static void publishPaced(OrderedRings one, OrderedRings other, int millis) throws Exception {
         long start = System.nanoTime();
         for (int i = 1; i <= millis; i++) {

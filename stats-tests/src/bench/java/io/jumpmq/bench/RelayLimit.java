@@ -75,7 +75,7 @@ public final class RelayLimit {
         }
     }
 
-    /** Returns the nanoseconds of CPU that it took. */
+    /** Relays this many messages, and returns the CPU time that it took, in nanoseconds. */
     private static long relay(SocketChannel socket, int count, Step step) throws IOException {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         ByteBuffer message = ByteBuffer.allocateDirect(BYTES);

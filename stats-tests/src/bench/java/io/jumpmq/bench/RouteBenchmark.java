@@ -80,7 +80,7 @@ public class RouteBenchmark {
         return hash.bucket(hashes[next()], buckets);
     }
 
-    /** The whole way: hash, bucket, destination. */
+    /** The complete routing: hash, bucket and destination. */
     @Benchmark
     public @Nullable String route() {
         return ring.destinationOf(keys, next() * KEY_LENGTH, KEY_LENGTH);

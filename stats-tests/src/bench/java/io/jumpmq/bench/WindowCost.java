@@ -25,9 +25,9 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The client of {@code deduplication.sh}. It fills two windows, and then sends persistent, confirmed messages of 1 kB
- * through their queues and a queue without a window in turn. Arguments: URI, the broker's process id, queue type, ids,
- * rounds.
+ * The client of {@code deduplication.sh}. It fills two deduplication windows, and then sends persistent, confirmed
+ * messages of 1 kB through their queues and a queue without a window in turn. Arguments: URI, the broker's process id,
+ * queue type, ids, rounds.
  */
 @SuppressWarnings("SystemOut") // This program prints its results.
 public final class WindowCost {
@@ -87,7 +87,10 @@ public final class WindowCost {
         }
     }
 
-    /** Writes the frames itself, because the client library makes a system call for each message. */
+    /**
+     * Fills a queue's deduplication window with ids. It writes the frames itself, because the client library makes a
+     * system call for each message.
+     */
     private void fill(String queue, int ids) throws Exception {
         Channel channel = publisher.getConnection().createChannel();
         int number = channel.getChannelNumber();

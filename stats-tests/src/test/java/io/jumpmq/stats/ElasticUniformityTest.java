@@ -20,8 +20,8 @@ class ElasticUniformityTest {
     private static final int SAMPLE = 1 << 17;
 
     /**
-     * Each sum divides the number of buckets, so that no share is rounded and the weights themselves are the expected
-     * shares.
+     * The sets of member weights. The sum of each set divides the number of buckets, so that no share is rounded and
+     * the weights themselves are the expected shares.
      */
     private static final List<int[]> WEIGHTS =
             List.of(IntStream.generate(() -> 1).limit(16).toArray(), new int[] {1, 1, 2, 4}, new int[] {

@@ -24,7 +24,7 @@ record GoodnessOfFit(double statistic, int degreesOfFreedom, double pValue) {
             statistic += (observed[i] - expected) * (observed[i] - expected) / expected;
         }
         int degreesOfFreedom = observed.length - 1;
-        // The upper tail itself: 1 − cdf would be 0 below 10⁻¹⁶.
+        // Compute the upper tail directly: 1 − cdf would round to 0 below 10⁻¹⁶.
         return new GoodnessOfFit(
                 statistic, degreesOfFreedom, Gamma.regularizedGammaQ(degreesOfFreedom / 2.0, statistic / 2));
     }

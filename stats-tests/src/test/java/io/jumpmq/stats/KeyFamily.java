@@ -78,7 +78,10 @@ enum KeyFamily {
         }
     },
     RANDOM_BYTES("1 to 64 random bytes") {
-        /** Short lengths soon run out of values. Keys begin with a counter of up to 8 bytes, so none repeats. */
+        /**
+         * Writes a key of 1 to 64 bytes. Short lengths soon run out of values, so keys begin with a counter of up to 8
+         * bytes, and none repeats.
+         */
         @Override
         int write(long index, Scratch out) {
             int length = 1 + (int) (index & 63);

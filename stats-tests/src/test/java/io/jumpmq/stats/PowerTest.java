@@ -18,18 +18,18 @@ class PowerTest {
     private static final double ALPHA = ErrorBudget.UNIFORMITY / 2 / 18;
 
     @Test
-    void aModuloOfTooFewBitsIsFound() {
+    void theBiasOfAModuloOfTooFewBitsIsDetected() {
         // 4,096 values into 48 buckets: 16 of them get 86 values, the others 85.
         assertIsFound((hash, buckets) -> (int) (hash & 0xfff) % buckets);
     }
 
     @Test
-    void aSeedOf21BitsIsFound() {
+    void theBiasOfA21BitSeedIsDetected() {
         assertIsFound((hash, buckets) -> HashAlgorithm.JUMP.bucket(hash & 0x1fffff, buckets));
     }
 
     @Test
-    void aBucketThatIsOnePercentTooHeavyIsFound() {
+    void aBucketThatIsOnePercentTooHeavyIsDetected() {
         // Diverts one in 4,700 of the other buckets' keys, which is 1/47 · 47/48 · 1 % of all keys.
         assertIsFound((hash, buckets) -> {
             int bucket = HashAlgorithm.JUMP.bucket(hash, buckets);
@@ -39,14 +39,14 @@ class PowerTest {
     }
 
     @Test
-    void theOverflowOfMathAbsIsFound() {
+    void theOverflowOfMathAbsIsDetected() {
         BucketChoice slip = (hash, buckets) -> Math.abs((int) hash) % buckets;
         // Only one hash in 2³² is affected, so no sample finds the bug and the corner cases must.
         assertThat(slip.bucket(Integer.MIN_VALUE, BUCKETS)).isNegative();
     }
 
     @Test
-    void anAssignmentThatIsTooEvenIsFound() {
+    void anAssignmentThatIsTooEvenIsDetected() {
         AtomicInteger turn = new AtomicInteger();
         BucketChoice roundRobin = (hash, buckets) -> turn.getAndIncrement() % buckets;
         long[] counts = new long[BUCKETS];

@@ -14,12 +14,18 @@ import org.apache.commons.math3.random.Well19937c;
 import org.apache.commons.math3.stat.descriptive.moment.StandardDeviation;
 import org.junit.jupiter.api.Test;
 
-/** The tables by which RabbitMQ's consistent-hash exchange was judged when it got jump consistent hash in 2018. */
+/**
+ * Reproduces the tables by which RabbitMQ's consistent-hash exchange was judged when it got jump consistent hash in
+ * 2018.
+ */
 class SeedTableTest {
     private static final int MESSAGES_PER_QUEUE = 10_000;
     private static final int MAX_QUEUES = 20;
 
-    /** Every row has keys of its own: rows that share keys would exceed the critical value together. */
+    /**
+     * The distance between the rows' key numbers. Each row needs its own keys: rows that share keys would exceed the
+     * critical value together.
+     */
     private static final long ROW_OFFSET = 1_000_000;
 
     /**
@@ -28,7 +34,7 @@ class SeedTableTest {
      * million.
      */
     @Test
-    void tableOfTwoToTwentyQueues() {
+    void keysSpreadEvenlyOverTwoToTwentyQueues() {
         Report report = new Report(
                 "table-2-20", "2…20 queues, 10,000 messages per queue (decimal keys, fresh ones in each row)");
         report.line("| queues | df | at 0.05 | at 0.01 | jump | jump-back | rabbitmq |")
@@ -66,7 +72,7 @@ class SeedTableTest {
      * quoted.
      */
     @Test
-    void oldRingOfRandomPointsAgainstJump() {
+    void jumpHashSpreadsKeysMoreEvenlyThanARingOfRandomPoints() {
         int queues = 48;
         int messages = 700_000;
         double mean = (double) messages / queues;

@@ -40,7 +40,11 @@ final class ClusterFormation {
     private final StartReport report;
     private final CompletableFuture<?> givenUp;
 
-    /** @param givenUp completed when the node is stopped, which ends all waiting with an {@link IOException} */
+    /**
+     * Prepares the formation.
+     *
+     * @param givenUp completed when the node is stopped, which ends all waiting with an {@link IOException}
+     */
     ClusterFormation(ClusterSettings settings, ClusterNode node, StartReport report, CompletableFuture<?> givenUp) {
         this.settings = settings;
         this.node = node;
@@ -49,8 +53,9 @@ final class ClusterFormation {
     }
 
     /**
-     * Whether this node founds the cluster. The first node may have lost its disk, and silence proves nothing, so this asks until another
-     * node has a cluster or enough have answered that they have none.
+     * Decides whether this node founds the cluster. It asks the other nodes until one has a cluster, or enough have
+     * answered that they have none. Even the first node must ask, because it may have lost its disk, and a node that
+     * does not answer may have a cluster.
      */
     boolean isToFound() throws IOException {
         Discovery discovery = settings.discovery();

@@ -161,7 +161,7 @@ public final class ClusterMembership implements Membership {
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
-        queues.serve(broker, self.name()); // This must precede any link, since a peer opens its lanes at once.
+        queues.serve(broker, self.name()); // Do this before any link opens: a peer opens its lanes at once.
         begun.complete(null);
         BlockingCall.onLoop(catalogLoop, () -> {
             node.share(broker);
@@ -246,7 +246,7 @@ public final class ClusterMembership implements Membership {
         }
     }
 
-    /** Calls the listener once, when the cluster goes on without this node. */
+    /** Calls the listener once, when this node has been excluded from its cluster. */
     @Override
     public void whenExcluded(Consumer<Throwable> listener) {
         whenExcludedFor(reason -> {

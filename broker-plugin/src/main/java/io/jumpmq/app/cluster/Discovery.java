@@ -14,7 +14,7 @@ public interface Discovery {
      * @param answersNeeded how many of the others must first answer that they have no cluster
      */
     record Seeds(List<InetSocketAddress> others, boolean isFirst, int answersNeeded) {
-        /** Founding takes a majority of all nodes, this one included. */
+        /** Seeds with which founding a cluster needs answers from a majority of all nodes, this one included. */
         static Seeds byMajority(List<InetSocketAddress> others, boolean isFirst) {
             return new Seeds(others, isFirst, (others.size() + 1) / 2);
         }
@@ -29,7 +29,10 @@ public interface Discovery {
     /** Whether nodes appear and disappear between lookups, so that a lookup may be incomplete. */
     boolean isDynamic();
 
-    /** The host under which the other nodes find this one, if it listens on all addresses; empty: the host of the node's name. */
+    /**
+     * The host under which the other nodes find this one, if it listens on all addresses. If the result is empty, the
+     * host of the node's name is used.
+     */
     default Optional<String> ownHost() {
         return Optional.empty();
     }

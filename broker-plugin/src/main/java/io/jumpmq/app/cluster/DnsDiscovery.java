@@ -44,7 +44,10 @@ record DnsDiscovery(String name, InetSocketAddress listen, String ownName, Resol
         }
     }
 
-    /** Other pods cannot resolve a bare host name, so such a node announces its address: the listed one, or that of its host name. */
+    /**
+     * Returns this node's IP address if its host name has no domain, because other pods cannot resolve such a name. It
+     * prefers the address that the discovery name lists.
+     */
     @Override
     public Optional<String> ownHost() {
         if (ownName.contains(".")) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.Serial;
 
 /**
- * The cluster has gone on without this node. The node must stop, or its clients would see outdated state and lose what
+ * This node has been excluded from its cluster. It must stop, or its clients would see outdated state and lose what
  * they publish.
  */
 public final class ExcludedException extends IOException {

@@ -29,7 +29,10 @@ public record Holdings(boolean hasData, boolean hasPeers) {
                                 !exchange.name().isEmpty() && !exchange.name().startsWith("amq."));
     }
 
-    /** Throws {@link IllegalArgumentException} if the node has peers, or has data while {@code discard} is false. */
+    /**
+     * Checks that the node may discard its state. Throws {@link IllegalArgumentException} if it has peers, or has data
+     * while {@code discard} is false.
+     */
     public void requireDispensable(boolean discard) {
         if (hasPeers) {
             throw new IllegalArgumentException(

@@ -21,7 +21,9 @@ record ListDiscovery(List<InetSocketAddress> others, boolean mayFound) implement
                 contacts.stream().map(text -> contact(key, text.strip(), port)).toList(), false);
     }
 
-    /** The discovery of one of the listed nodes, of which the first by name founds the cluster. */
+    /**
+     * The discovery for a node that is itself in the list. The listed node whose name sorts first founds the cluster.
+     */
     static ListDiscovery among(Collection<String> listed, String nodeName, int port) {
         String key = ClusterOptions.NODES.key();
         List<String> nodes = listed.stream().distinct().sorted().toList();
@@ -50,7 +52,7 @@ record ListDiscovery(List<InetSocketAddress> others, boolean mayFound) implement
                 return InetSocketAddress.createUnresolved(host.replaceAll("[\\[\\]]", ""), number);
             }
         } catch (IllegalArgumentException e) {
-            // Reported below.
+            // The error is thrown below.
         }
         throw new IllegalArgumentException(
                 key + " = " + text + ": it must be HOST:PORT, with the cluster port of a node");

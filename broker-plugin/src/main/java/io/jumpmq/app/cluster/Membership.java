@@ -35,10 +35,10 @@ public interface Membership extends AutoCloseable {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Calls the listener once, when the cluster goes on without this node. */
+    /** Calls the listener once, when this node has been excluded from its cluster. */
     default void whenExcluded(Consumer<Throwable> listener) {}
 
-    /** Whether this node has had no leader for longer than an election takes. Thread-safe. */
+    /** Whether this node has known no catalog leader for longer than an election takes. Thread-safe. */
     default boolean isInMinority() {
         return false;
     }
@@ -46,7 +46,10 @@ public interface Membership extends AutoCloseable {
     /** Whether this node is fit to serve clients, as far as its cluster is concerned. Thread-safe. */
     Fitness fitness();
 
-    /** Tells the other nodes to do without this one while its disk does not respond. Thread-safe. */
+    /**
+     * Sets whether this node's disk is stalled, so that the other nodes stop relying on this one meanwhile.
+     * Thread-safe.
+     */
     default void setDiskStalled(boolean isStalled) {}
 
     /** Hands whatever this node leads to other nodes. */

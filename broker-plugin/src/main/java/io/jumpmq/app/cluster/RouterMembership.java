@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A router's part in its cluster: the links, the catalog that it follows, and the ports of the nodes' queues. */
+/** A router's part in its cluster: its links, its copy of the catalog, and its access to the queues on the nodes. */
 public final class RouterMembership implements Membership {
     private static final long PAUSE_MILLIS = 500;
 
@@ -77,7 +77,10 @@ public final class RouterMembership implements Membership {
         queues = new ClusterQueues(incarnation, loops.loops(), formats, links);
     }
 
-    /** A node may connect before the constructor has returned. */
+    /**
+     * The cluster's id, or null while it is unknown. A node may connect, and so call this, before the constructor has
+     * returned.
+     */
     private @Nullable UUID clusterId() {
         return router == null ? null : router.clusterId();
     }

@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovery in a Kubernetes StatefulSet, through DNS alone: the other pods have this pod's name with other ordinals. Only the seed, the pod
- * with the first ordinal, founds a cluster. It may have lost its volume, so every pod that exists must first answer that it has none.
+ * Discovery in a Kubernetes StatefulSet, through DNS alone: the other pods have this pod's name with other ordinals.
+ * Only the seed, the pod with the first ordinal, founds a cluster. It may have lost its volume, so every pod that
+ * exists must first answer that it has no cluster.
  *
  * @param self this pod's host name
  * @param others the host names that other pods would have, the seed first
@@ -78,7 +79,10 @@ record StatefulSetDiscovery(String self, List<String> others, boolean mayFound, 
         return new StatefulSetDiscovery(self, hosts.stream().distinct().toList(), isSeed, port, resolver);
     }
 
-    /** What follows a pod's name in DNS. Kubernetes writes the full name into the pod's hosts file, which is the last resort. */
+    /**
+     * The DNS suffix after a pod's name. As a last resort it is taken from the pod's hosts file, into which Kubernetes
+     * writes the full name.
+     */
     private static String suffix(Settings settings, Map<String, String> environment, String pod, Resolver resolver) {
         return settings.find(ClusterOptions.K8S_SUFFIX)
                 .or(() -> nonEmpty(environment.get("K8S_HOSTNAME_SUFFIX")))

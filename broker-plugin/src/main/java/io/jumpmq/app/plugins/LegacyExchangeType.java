@@ -64,7 +64,10 @@ final class LegacyExchangeType implements ExchangeType {
         return new io.jumpmq.value.AmqpException(e.reply().current(), String.valueOf(e.getMessage()));
     }
 
-    /** The one object that stands for a destination while it is bound, since old routers compare by identity. */
+    /**
+     * The single object that represents a destination while it is bound, since legacy routers compare destinations by
+     * identity.
+     */
     private static final class Target implements Destination {
         final io.jumpmq.plugin.Destination destination;
 
@@ -115,7 +118,10 @@ final class LegacyExchangeType implements ExchangeType {
             router.bind(added);
         }
 
-        /** The catalog keeps every binding. A router that takes one per destination is given the newest of them. */
+        /**
+         * Removes a binding. If the router accepts only one binding per destination and the newest is removed, it is
+         * given the next newest, which the catalog still has.
+         */
         @Override
         public void unbind(Binding binding) {
             Target target = target(binding.destination());

@@ -24,8 +24,9 @@ public final class NodeName {
     }
 
     /**
-     * The only entry for this machine in the list of nodes, if the list is in use and no name is set. RabbitMQ's files list {@code
-     * rabbit@HOST} and rely on that being the default name.
+     * The node name for this machine in {@code cluster_formation.classic_config.nodes}, if that list is in use, has
+     * exactly one such entry, and no name is set. RabbitMQ's files list {@code rabbit@HOST} and rely on that being the
+     * default name.
      */
     public static Optional<String> listed(Settings settings, String machine) {
         if (settings.isSet(Options.NODE_NAME)

@@ -85,7 +85,7 @@ public final class Keys {
             }
         }
 
-        /** Input that has only blank lines means the empty key. */
+        /** Ends the input. If it had only blank lines, that counts as one empty key. */
         void end() {
             if (lastKeyLine == 0) {
                 takeBlanksUpTo(line);

@@ -71,7 +71,10 @@ final class DefinitionVerbs {
         }
     }
 
-    /** A script may retry when the broker is unavailable, but not when it refuses the file. */
+    /**
+     * Sends the definitions. A refused file gets a different exit code from an unavailable broker, so that a script
+     * knows whether to retry.
+     */
     private static JsonNode send(CtlCommand ctl, RawValue definitions) {
         try {
             return ctl.client().post(ManagementClient.path("definitions") + "?report=true", definitions);

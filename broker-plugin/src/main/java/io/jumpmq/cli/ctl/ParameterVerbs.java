@@ -23,7 +23,10 @@ final class ParameterVerbs {
         all.put("delete_shovel", new Verb("delete_shovel <name>", 1, 1, ParameterVerbs::deleteShovel));
     }
 
-    /** The values of shovels contain passwords, so a report leaves them out. */
+    /**
+     * Lists the parameters. A report passes {@code withShovels} as false, because the values of shovels contain
+     * passwords.
+     */
     static void list(CtlCommand ctl, boolean withShovels) {
         ctl.banner("Listing runtime parameters for vhost \"" + ctl.vhost + "\" ...");
         List<List<JsonNode>> rows = new ArrayList<>();
@@ -40,7 +43,7 @@ final class ParameterVerbs {
         ctl.print(new Rows(List.of("component", "name", "value"), rows));
     }
 
-    /** Unlike rabbitmqctl, this never prints the value, which may contain passwords. */
+    /** Sets a parameter. Unlike rabbitmqctl, this never prints the value, which may contain passwords. */
     private static void set(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Setting runtime parameter \"" + arguments.get(1) + "\" for component \"" + arguments.get(0)
                 + "\" in vhost \"" + ctl.vhost + "\" ...");

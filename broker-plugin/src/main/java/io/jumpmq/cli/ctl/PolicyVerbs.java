@@ -52,7 +52,7 @@ final class PolicyVerbs {
                         .err()
                         .println("Warning: " + conflict.path("message").asText());
             }
-        } catch (ManagementException e) { // The policy is set, so the command has succeeded.
+        } catch (ManagementException e) { // Only warn: the policy itself has been set.
             ctl.console().err().println("Warning: cannot check for conflicts with other policies: " + e.getMessage());
         }
     }

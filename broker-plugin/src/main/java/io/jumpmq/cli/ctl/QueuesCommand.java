@@ -121,7 +121,7 @@ public final class QueuesCommand extends VerbCommand {
                         Rows.of(columns, documents).in(style, headers));
     }
 
-    /** The default is tab-separated, because scripts parse it. */
+    /** Aligned text on a terminal. Otherwise the output is tab-separated, because scripts parse it. */
     @Override
     Style defaultStyle() {
         return Console.printsToTerminal() ? Style.text : Style.table;

@@ -15,11 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The verbs for replicas. A verb that changes a leader returns when the hand-over is complete. */
+/** The verbs for replicas. A verb that changes a leader returns when the leader transfer is complete. */
 final class ReplicaVerbs {
     private static final String REPORT = "?report=true";
 
-    /** Waits until all nodes have applied a change, because the leader's node can only then report its progress. */
+    /**
+     * The query that makes a request wait until all nodes have applied its change. Only then can the leader's node
+     * report the change's progress.
+     */
     private static final String AWAIT = "?await=all";
 
     private static final String OK = "ok";

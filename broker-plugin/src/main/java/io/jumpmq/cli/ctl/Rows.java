@@ -74,7 +74,10 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         return text.toString();
     }
 
-    /** An apostrophe makes a spreadsheet show a text that it would otherwise run as a formula. Numbers stay numbers. */
+    /**
+     * A cell's text for CSV. Text that a spreadsheet would run as a formula gets a leading apostrophe; numbers stay
+     * unchanged.
+     */
     private static String inertCell(JsonNode value) {
         String cell = cell(value);
         return FORMULA.matcher(cell).lookingAt()

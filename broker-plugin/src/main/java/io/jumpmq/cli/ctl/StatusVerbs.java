@@ -118,7 +118,10 @@ final class StatusVerbs {
         ctl.console().print(overview.document().path("rabbitmq_version").asText() + "\n");
     }
 
-    /** Installers call this before they start a node. Only a running node knows whether its settings name another version. */
+    /**
+     * Prints the RabbitMQ version that the node reports, or the default one if no node answers. Installers call this
+     * before they start a node.
+     */
     private static void version(CtlCommand ctl, List<String> arguments) {
         String version;
         try {

@@ -204,7 +204,7 @@ public abstract class VerbCommand implements Callable<Integer> {
         try {
             cluster = client().get(ManagementClient.path("cluster"));
         } catch (ManagementException e) {
-            return; // The verb may wait for the broker or start it; otherwise it reports the failure itself.
+            return; // Skip the check. The verb waits for the broker, starts it, or reports the failure itself.
         }
         String asked = cluster.path("node").asText();
         if (!node.equals(asked)

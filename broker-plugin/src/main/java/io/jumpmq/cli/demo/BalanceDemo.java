@@ -55,7 +55,7 @@ final class BalanceDemo {
         while (max(measure()) > EVEN && System.nanoTime() - deadline < 0) {
             Thread.sleep(PAUSE_MILLIS);
         }
-        double[] after = measure(); // The last sample may have begun before the move.
+        double[] after = measure(); // Measure again: the last sample may have begun before buckets moved.
         int outOfOrder = workload.takeKeysOutOfOrder();
         say.accept(chart(after));
         say.accept(String.format(

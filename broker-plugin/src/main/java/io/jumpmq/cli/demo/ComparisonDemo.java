@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * consumers. Some keys are hot, one consumer is slow, and one key fails for a while.
  */
 final class ComparisonDemo {
-    /** The balancer decides once a second, and needs several rounds. */
+    /** How long the comparison runs. The balancer moves buckets once a second, and needs several rounds. */
     private static final int SECONDS = 14;
 
     private static final int MESSAGES_PER_SECOND = 100;

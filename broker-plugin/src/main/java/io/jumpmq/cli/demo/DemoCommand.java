@@ -115,7 +115,10 @@ public final class DemoCommand implements Callable<Integer> {
         });
     }
 
-    /** An older JumpMQ, or a cluster during its upgrade, refuses the queue type and can still run the other demos. */
+    /**
+     * Runs the comparison demo, unless the broker refuses the queue type. An older JumpMQ, or a cluster during its
+     * upgrade, does so, and can still run the other demos.
+     */
     private List<Finding> compareIfSupported(Connection connection) throws Exception {
         try {
             return List.of(ComparisonDemo.run(connection, this::say));

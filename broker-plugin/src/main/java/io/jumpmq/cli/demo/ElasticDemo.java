@@ -65,7 +65,11 @@ final class ElasticDemo {
     /** Predicts how many keys move. */
     private Assignment assignment = Assignment.empty(BUCKETS);
 
-    /** @param say prints the report as it grows */
+    /**
+     * Prepares the demo.
+     *
+     * @param say prints each part of the report as it is ready
+     */
     ElasticDemo(Connection connection, int keys, Consumer<String> say) throws IOException {
         this.keys = keys;
         this.say = say;
@@ -76,7 +80,7 @@ final class ElasticDemo {
         this.plain = KeyedWorkload.onQueue(connection, Map.of(), keys);
     }
 
-    /** Returns whether the elastic queue kept every key in order and moved the predicted shares. */
+    /** Runs the demo, and returns whether the elastic queue kept every key in order and moved the predicted shares. */
     boolean run() throws IOException, InterruptedException, TimeoutException {
         say.accept(String.format(
                 Locale.ROOT,

@@ -55,6 +55,8 @@ final class RingDemo {
     private final List<Map<String, Object>> steps = new ArrayList<>();
 
     /**
+     * Prepares the demo.
+     *
      * @param inPlace whether the broker replaces a weight when a queue is bound again
      * @param animates whether the last lines of {@code console} are redrawn as messages arrive
      */

@@ -11,12 +11,17 @@ final class TroubledFleet implements KeyedWorkload.Handler {
     static final int CONSUMERS = 8;
     static final int SLOW_CONSUMER = 3;
 
-    /** Long enough that round trips matter little, even on a busy machine. */
+    /**
+     * A normal consumer's time per message. It is long enough that round trips matter little, even on a busy machine.
+     */
     static final int WORK_MILLIS = 40;
 
     static final int SLOW_WORK_MILLIS = 200;
 
-    /** The ring does not give this key to the slow consumer, so the two causes stay apart. */
+    /**
+     * The key whose messages fail. The ring does not give it to the slow consumer, so the effects of the two problems
+     * stay apart.
+     */
     static final int FAILING_KEY = 9;
 
     /**
@@ -57,14 +62,15 @@ final class TroubledFleet implements KeyedWorkload.Handler {
         this.keyFails = keyFails;
     }
 
-    /** Must be called before each message is published. */
+    /** Records a message's key and time. Call it before each message is published. */
     synchronized void publishing(int key) {
         waiting.set(published, key != FAILING_KEY);
         publishedAtMillis[published++] = clockMillis.getAsLong();
     }
 
     /**
-     * With a higher prefetch, a ring's consumer would process a key's later messages ahead of one that it has requeued.
+     * A prefetch of one. With more, a ring's consumer would process a key's later messages ahead of one that it has
+     * requeued.
      */
     @Override
     public int prefetch() {

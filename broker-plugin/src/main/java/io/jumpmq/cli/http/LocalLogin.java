@@ -37,7 +37,10 @@ public record LocalLogin(long pid, int port, String prefix, String secret) {
         }
     }
 
-    /** Empty if the file is missing, unreadable or malformed, or if its node was killed. */
+    /**
+     * Reads a login file. The result is empty if the file is missing, unreadable or malformed, or if its node was
+     * killed.
+     */
     static Optional<LocalLogin> read(Path file) {
         try {
             List<String> lines = Files.readAllLines(file);

@@ -44,7 +44,7 @@ public record LocalLoginFiles(Path directory, boolean exclusive) {
     /**
      * The login of the node at a URI, which may omit the path prefix.
      *
-     * @param uri null: the default node
+     * @param uri null for the default node
      */
     Optional<LocalLogin> find(@Nullable URI uri) {
         if (uri == null) {
@@ -54,7 +54,7 @@ public record LocalLoginFiles(Path directory, boolean exclusive) {
                             names("https", LocalLogin.HOST, 15671))
                     .flatMap(names -> names));
         } else if (uri.getScheme().equals("https")) {
-            return Optional.empty(); // The caller expects the certificate to be verified.
+            return Optional.empty(); // The local login uses plain HTTP, but the caller asked for verified TLS.
         }
         String path = uri.getRawPath().replaceFirst("/$", "");
         return read(names("http", uri.getHost(), uri.getPort() < 0 ? 80 : uri.getPort()))
@@ -77,7 +77,7 @@ public record LocalLoginFiles(Path directory, boolean exclusive) {
                     || NetworkInterface.getByInetAddress(address) != null;
             return isLocal ? Stream.of(host(address), ANY_HOST).map(each -> name(scheme, each, port)) : Stream.empty();
         } catch (IOException e) {
-            return Stream.empty(); // The request reports an unknown host.
+            return Stream.empty(); // The request itself will report the unknown host.
         }
     }
 

@@ -37,7 +37,7 @@ public final class ManagementException extends RuntimeException {
         return new ManagementException(NO_ANSWER, message, MissingNode.getInstance());
     }
 
-    /** The server has no API at this path, so its 404 says nothing about the requested object. */
+    /** An error for a server that has no API at this path, so that its 404 says nothing about the requested object. */
     static ManagementException misdirected(String message) {
         return new ManagementException(MISDIRECTED, message, MissingNode.getInstance());
     }

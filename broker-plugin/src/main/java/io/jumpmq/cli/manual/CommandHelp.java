@@ -96,7 +96,10 @@ public record CommandHelp(
                 .toList();
     }
 
-    /** Sorted, because reflection does not define an order. Only the root lists --help and --version. */
+    /**
+     * The rows of a command's options. They are sorted, because reflection does not define an order. Only the root
+     * lists --help and --version.
+     */
     private static List<Row> options(CommandSpec spec) {
         return spec.options().stream()
                 .filter(option -> !option.hidden())
@@ -118,7 +121,10 @@ public record CommandHelp(
                 .toList();
     }
 
-    /** picocli leaves the texts of a command as format strings; those of an argument are already formatted. */
+    /**
+     * Formats a command's help texts as lines. picocli leaves them as format strings, whereas an argument's texts are
+     * already formatted.
+     */
     private static List<String> lines(String[] texts) {
         return Stream.of(texts)
                 .flatMap(text -> String.format(Locale.ROOT, text).lines())

@@ -18,7 +18,7 @@ public final class MarkdownReference {
             """;
     private static final Pattern MARKUP = Pattern.compile("[\\\\`*<|\\[~]");
 
-    /** A row that appears in this many commands is explained only once. */
+    /** A table row, such as an option, that at least this many commands share is explained only once. */
     private static final int SHARED_BY = 10;
 
     private MarkdownReference() {}

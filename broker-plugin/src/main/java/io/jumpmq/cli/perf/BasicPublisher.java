@@ -33,7 +33,7 @@ final class BasicPublisher extends Publisher implements Link.Receiver {
         }
     }
 
-    /** The key follows the method id, a reserved short, the exchange and a length octet. */
+    /** The offset of the routing key. It follows the method id, a reserved short, the exchange and a length octet. */
     @Override
     int keyOffset() {
         int prefix = FrameReader.OVERHEAD - 1 + Integer.BYTES + Short.BYTES;

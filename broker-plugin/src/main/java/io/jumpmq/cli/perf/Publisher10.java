@@ -54,7 +54,10 @@ final class Publisher10 extends Publisher implements Link10.Receiver {
         return 0;
     }
 
-    /** Encodes by hand for fixed offsets, because the codec would choose the shortest form of each number. */
+    /**
+     * Encodes a message. It bypasses the codec to get fixed offsets, because the codec would choose the shortest form
+     * of each number.
+     */
     @Override
     byte[] template(String key) {
         byte[] to = address(key).getBytes(UTF_8);
@@ -88,7 +91,7 @@ final class Publisher10 extends Publisher implements Link10.Receiver {
         return ByteBufUtil.getBytes(out.setInt(0, out.readableBytes()));
     }
 
-    /** Delivery ids start at 0, and message numbers at 1. */
+    /** Writes a message's delivery id. Delivery ids start at 0, and message numbers at 1. */
     @Override
     void putNumber(ByteBuf out, int start, long number) {
         out.setInt(start + ID_AT, (int) number - 1);

@@ -44,7 +44,7 @@ record Target(String host, int port, String user, String password, String vhost,
                 handshakeMillis(uri.getRawQuery()));
     }
 
-    /** As in the other commands, 0 stands for the default. */
+    /** Reads {@code connection_timeout} from a URI's query. As in the other commands, 0 stands for the default. */
     private static int handshakeMillis(@Nullable String query) {
         Matcher timeout = TIMEOUT.matcher(query == null ? "" : query);
         if (!timeout.find()) {
@@ -60,7 +60,7 @@ record Target(String host, int port, String user, String password, String vhost,
         return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     }
 
-    /** Leaves the password out. */
+    /** The URI without the password. */
     @Override
     public String toString() {
         return host + ":" + port;

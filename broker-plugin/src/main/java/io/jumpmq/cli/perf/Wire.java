@@ -37,7 +37,7 @@ final class Wire implements Closeable {
     static <L> L open(Target target, Handshake<L> handshake) throws IOException {
         Wire wire = new Wire(SocketChannel.open());
         AtomicBoolean pending = new AtomicBoolean(true);
-        // A blocking channel has no timeouts, but closing it ends the call that waits.
+        // A blocking channel has no timeouts, so a timer closes it, which ends the blocked call.
         CompletableFuture.delayedExecutor(target.handshakeMillis(), TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
                     if (pending.getAndSet(false)) {

@@ -100,7 +100,8 @@ public final class ElasticCommands {
         @Override
         public final Integer call() throws IOException {
             CommandSpec command = RingArguments.given(spec);
-            // The verbs of 'jumpmq queues' have options with the same names, which would be ignored here.
+            // Refuse options before the subcommand's name. They belong to the parent command, and would be ignored
+            // here.
             List<OptionSpec> early =
                     command.parent().commandLine().getParseResult().matchedOptions();
             if (!early.isEmpty()) {

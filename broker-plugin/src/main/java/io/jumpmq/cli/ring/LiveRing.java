@@ -217,7 +217,7 @@ public final class LiveRing {
                     .asText()
                     .contains("RabbitMQ");
         } catch (ManagementException e) {
-            return false; // The caller reports its own failure.
+            return false; // The caller reports the original error.
         }
     }
 

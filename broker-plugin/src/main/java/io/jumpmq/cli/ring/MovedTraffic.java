@@ -26,7 +26,10 @@ final class MovedTraffic {
         return new MovedTraffic(preview);
     }
 
-    /** For a change of a ring file, where only the warnings that follow from the buckets are known. */
+    /**
+     * The forecast for a change of a ring file. It has no traffic figures, only the warnings that follow from the
+     * buckets.
+     */
     static MovedTraffic ofFile(RingChange<String> change) {
         return of(Json.MAPPER.valueToTree(Map.of("warnings", new RingWarnings<>(change, RingFile::shown).ofBuckets())));
     }

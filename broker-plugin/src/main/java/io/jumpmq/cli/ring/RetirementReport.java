@@ -29,7 +29,7 @@ final class RetirementReport {
     }
 
     /**
-     * What a preview says about order.
+     * The sentences of a preview that say whether the retirement keeps keys in order.
      *
      * @param otherShare the share of all keys that move between the remaining queues
      */

@@ -68,7 +68,11 @@ public final class RingArguments {
         return weights(weights, RingArguments::weight);
     }
 
-    /** @param parser takes a name and the text of its weight */
+    /**
+     * Parses arguments of the form NAME=WEIGHT.
+     *
+     * @param parser takes a name and the text of its weight
+     */
     static <W> Map<String, W> weights(List<String> weights, BiFunction<String, String, W> parser) {
         Map<String, W> wanted = new LinkedHashMap<>();
         for (String text : weights) {

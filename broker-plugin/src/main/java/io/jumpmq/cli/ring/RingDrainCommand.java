@@ -100,7 +100,10 @@ final class RingDrainCommand implements Callable<Integer> {
         return isComplete ? ExitCodes.OK : ExitCodes.NO;
     }
 
-    /** Returns false if the operator declines. */
+    /**
+     * Takes the queues off the ring, after a preview and the operator's consent. Returns false if the operator
+     * declines.
+     */
     private boolean remove(LiveRing ring, RingState<String> before) {
         Map<String, Integer> weights = new LinkedHashMap<>();
         queues.stream().filter(before.weights()::containsKey).forEach(name -> weights.put(name, 0));
@@ -162,7 +165,10 @@ final class RingDrainCommand implements Callable<Integer> {
         return true;
     }
 
-    /** Empty once none of the queues retires. */
+    /**
+     * Describes the progress of the queues' retirements, and retries during an outage. The result is empty once all
+     * have ended.
+     */
     private String progress(LiveRing ring) throws InterruptedException {
         for (long since = elapsedSeconds(); ; Thread.sleep(POLL_MILLIS)) {
             try {

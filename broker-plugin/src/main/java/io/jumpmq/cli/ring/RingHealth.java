@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * gives them. A broker of an earlier version reports no states; nothing is printed about them then.
  */
 final class RingHealth {
-    /** For a ring file, which has no queues behind it. */
+    /** The health of a ring file, which has no queues behind it. */
     static final RingHealth UNKNOWN = new RingHealth(MissingNode.getInstance(), Map.of());
 
     private static final int MAX_NAMES = 5;
@@ -60,6 +60,8 @@ final class RingHealth {
     private final Map<String, JsonNode> destinations = new LinkedHashMap<>();
 
     /**
+     * Reads the destinations' states from the broker's documents.
+     *
      * @param ring the broker's document of the ring
      * @param others documents of the queues and exchanges that a change may add to it
      */
@@ -227,7 +229,11 @@ final class RingHealth {
         return forecast(change, Set.of());
     }
 
-    /** @param retiring the queues whose backlogs move with their keys */
+    /**
+     * What a change that retires queues would do to the ring's traffic.
+     *
+     * @param retiring the queues whose backlogs move with their keys
+     */
     MovedTraffic forecast(RingChange<String> change, Set<String> retiring) {
         return MovedTraffic.of(Json.MAPPER.valueToTree(
                 new RingForecast<>(change, ring, RingFile::shown, this::destination, retiring).document()));

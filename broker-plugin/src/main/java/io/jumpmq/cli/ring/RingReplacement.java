@@ -16,7 +16,10 @@ final class RingReplacement {
     @Mixin
     private final MoveConsent consent = new MoveConsent();
 
-    /** Returns the exit code. The broker refuses the change if the ring has changed since {@code change.before()}. */
+    /**
+     * Previews the change, applies it if the user consents, and returns the exit code. The broker refuses the change if
+     * the ring has changed since {@code change.before()}.
+     */
     int run(LiveRing ring, RingChange<String> change, RingHealth health, Console console) throws IOException {
         MovedTraffic traffic = health.forecast(change);
         console.print(RingReport.difference(change, traffic));

@@ -77,8 +77,8 @@ final class RouterWait {
     }
 
     /**
-     * The queried node's catalog index. It is the lowest sum of a router's index and its lag, because a router may be
-     * ahead.
+     * The queried node's catalog index, computed as a router's applied index plus its lag. It takes the lowest such
+     * sum, because a router may be ahead of the node.
      */
     private static long newestIndex(JsonNode routers) {
         long index = Long.MAX_VALUE;

@@ -11,7 +11,7 @@ import java.util.Arrays;
 final class DistinctKeys {
     static final int MAX = 25_000_000;
 
-    /** The hash is seeded, so that collisions here are independent of the routing hash. */
+    /** The hash's own seed, so that collisions here are independent of the routing hash. */
     private static final long SEED = 0x6a756d706d71L;
 
     private static final com.dynatrace.hash4j.hashing.Hasher64 HASHER = Hashing.xxh3_64(SEED);

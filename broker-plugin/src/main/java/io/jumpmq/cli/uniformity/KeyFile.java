@@ -27,13 +27,17 @@ final class KeyFile {
     private boolean isDecided;
     private @Nullable KeyTable table;
 
-    /** @param layouts gives the layout for the first lines, or null if they are a plain list */
+    /**
+     * Creates a reader that passes keys to {@code taker}.
+     *
+     * @param layouts gives the layout for the first lines, or null if they are a plain list
+     */
     KeyFile(Function<List<String>, KeyTable.@Nullable Layout> layouts, Taker taker) {
         this.layouts = layouts;
         this.taker = taker;
     }
 
-    /** Returns the notes for the user. */
+    /** Reads the whole file, and returns notes for the user about lines that may not be the intended keys. */
     List<String> read(InputStream in) throws IOException {
         List<String> notesOnLines = Keys.read(in, this::line);
         if (!isDecided) {

@@ -16,13 +16,16 @@ final class KeyTable {
     private static final int MAX_ROW_BYTES = 1 << 20;
     private static final long MAX_MESSAGES = 1_000_000_000_000_000L;
 
-    /** Spreadsheets write 50.0 and 9.5E+04. In 1.000 and 1,000 the separator is ambiguous, so they are refused. */
+    /**
+     * Matches a count. Spreadsheets write 50.0 and 9.5E+04. In 1.000 and 1,000 the separator is ambiguous, so they are
+     * refused.
+     */
     private static final Pattern COUNT =
             Pattern.compile("\\d{1,15}([.,]00?)?|\\d([.,]\\d{1,15})?[eE]\\+?(0?\\d|1[0-4])");
 
     private static final Pattern TOTAL = Pattern.compile("(?i)\\s*((grand )?total|sum)?:?\\s*");
 
-    /** Columns count from 0. */
+    /** Where a table has its keys and counts. Columns are numbered from 0. */
     record Layout(TableShape shape, boolean hasHeader, int keyColumn, int countColumn) {}
 
     private final Layout layout;
@@ -60,7 +63,7 @@ final class KeyTable {
         }
     }
 
-    /** Returns the notes for the user. */
+    /** Ends the input, and returns notes for the user about keys that are probably unintended. */
     List<String> end() {
         if (!row.isEmpty()) {
             throw invalid("opens a quote that never ends");

@@ -82,7 +82,10 @@ final class TableOptions {
         return layout;
     }
 
-    /** Keys may contain any character, so a file without clear signs of a table stays a plain list. */
+    /**
+     * Prints a note if a file that is read as a plain list may be a table, or refuses it if that could falsify the load
+     * check. Keys may contain any character, so only clear signs make a file a table.
+     */
     private static void noteDoubts(TableShape shape, List<String> lines, boolean judgesLoad, Console console) {
         if (shape.width() > 1) {
             String doubt =

@@ -117,7 +117,10 @@ final class UniformityReport {
         return text + "\n";
     }
 
-    /** JUnit XML has no warnings, but CI servers show a skipped test in another colour than a passed one. */
+    /**
+     * Writes a warning as a skipped test case. JUnit XML has no warnings, but CI servers show a skipped test in another
+     * colour than a passed one.
+     */
     private static void skippedCase(XMLStreamWriter xml, String warning) throws XMLStreamException {
         xml.writeStartElement("testcase");
         xml.writeAttribute("classname", "jumpmq.uniformity");
@@ -246,7 +249,10 @@ final class UniformityReport {
                 .replace("\"", "&quot;");
     }
 
-    /** Names have lost their control characters already; XML also forbids two noncharacters and half a surrogate pair. */
+    /**
+     * Replaces the characters that XML forbids: two noncharacters and unpaired surrogates. Control characters were
+     * removed from names earlier.
+     */
     private static String legalInXml(String text) {
         return text.replaceAll("[\\x{FFFE}\\x{FFFF}\\p{Cs}]", "�");
     }

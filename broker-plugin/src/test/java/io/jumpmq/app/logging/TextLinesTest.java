@@ -21,7 +21,7 @@ class TextLinesTest {
     private static final long SEED = 7;
 
     @Test
-    void randomEventsGiveThePatternsLines() {
+    void randomEventsAreFormattedExactlyAsByTheLogbackPattern() {
         LoggerContext context = new LoggerContext();
         PatternLayout pattern = new PatternLayout();
         pattern.setContext(context);

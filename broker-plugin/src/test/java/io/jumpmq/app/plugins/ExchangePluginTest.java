@@ -258,7 +258,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void aPluginThatFailsToRouteHurtsOnlyTheMessage() throws Exception {
+    void aPluginsRoutingFailureAffectsOnlyThatMessage() throws Exception {
         String routing =
                 "if (routingKey.length > 0) { int[] none = {}; none[0] = 1; } else { throw new StackOverflowError(); }";
         PluginJars.jar(
@@ -302,7 +302,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void aPluginThatDoesNotBindWhatItHasValidatedEndsTheBroker() throws Exception {
+    void aPluginThatThrowsOnAValidatedBindingStopsTheBroker() throws Exception {
         jars.simple(plugins.resolve("broken.jar"), "Broken", "x-broken");
         restart();
         channel.exchangeDeclare("broken", "x-broken", true);
@@ -318,7 +318,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void aStateThatItsPluginDoesNotKnowStopsTheStart() throws Exception {
+    void theBrokerDoesNotStartIfAPluginCannotRestoreAnExchangesState() throws Exception {
         declare();
         restart(); // The exchange's state is now in a snapshot.
         stop();
@@ -348,7 +348,7 @@ class ExchangePluginTest {
     }
 
     @Test
-    void operatorsSeeWhatIsLoaded() throws Exception {
+    void operatorsSeeTheLoadedPlugins() throws Exception {
         JsonNode overview = api("overview");
         assertThat(overview.path("exchange_types").findValuesAsText("name"))
                 .containsSubsequence(

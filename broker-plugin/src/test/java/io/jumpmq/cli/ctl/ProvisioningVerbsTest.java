@@ -46,7 +46,7 @@ class ProvisioningVerbsTest {
     }
 
     @Test
-    void aRefusedImportIsInvalidData() {
+    void aRefusedImportExitsWithTheCodeForInvalidData() {
         api.put("queues/%2f/durable", "{\"durable\":true}").expect(201);
         String uri = "http://127.0.0.1:" + broker.managementPort();
         for (String queue : List.of("{'vhost':'/'}", "{'vhost':'/','name':'durable','durable':false}")) {

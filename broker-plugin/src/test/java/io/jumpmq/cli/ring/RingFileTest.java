@@ -103,7 +103,7 @@ class RingFileTest {
     }
 
     @Test
-    void runsThatRepeatADestinationCountTogether() {
+    void aDestinationsWeightIsTheSumOfItsBucketRuns() {
         RingState<String> state = RingState.of(
                 HashAlgorithm.JUMP,
                 9,

@@ -26,7 +26,7 @@ class SavedFilesTest {
 
     @ParameterizedTest
     @EnumSource
-    void keysGoToTheSameBuckets(Saved saved) throws IOException {
+    void keysGoToTheSameBucketsHoweverTheFilesWereSaved(Saved saved) throws IOException {
         String ring = saved.write(folder.resolve("ring.json"), RING).toString();
         CommandLineRun read = CommandLineRun.withInput(saved.bytes("order-1\nsüd\n"), "ring", "locate", "--file", ring);
         assertThat(read.out().lines()).hasSize(2);

@@ -46,7 +46,7 @@ class MessageLoadTest {
     }
 
     @Test
-    void repeatsCountAndTheHotKeyIsNamed() throws Exception {
+    void byMessageCountsRepeatedKeysAndNamesTheHotKey() throws Exception {
         CommandLineRun run = run(KEYS, "--buckets=4", "--by-message", "--format=json");
         JsonNode json = Json.MAPPER.readTree(run.out());
 
@@ -60,7 +60,7 @@ class MessageLoadTest {
 
     @ParameterizedTest
     @CsvSource({"2.5, 0", "2.49, 1", "0.9, 2", "NaN, 2", "Infinity, 2", "'1,5', 2"})
-    void theLimitDecidesTheExitCode(String limit, int code) {
+    void maxLoadDecidesTheExitCode(String limit, int code) {
         assertThat(run(KEYS, "--buckets=4", "--by-message", "--max-load", limit).code())
                 .isEqualTo(code);
     }

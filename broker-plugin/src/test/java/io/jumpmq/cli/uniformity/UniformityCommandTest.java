@@ -34,7 +34,7 @@ class UniformityCommandTest {
                 .getBytes(UTF_8);
     }
 
-    /** Keys that jump puts into the first of two buckets in two cases of three. */
+    /** Keys of which the jump algorithm puts two thirds into the first of two buckets. */
     private static byte[] unevenKeys() {
         return IntStream.range(0, 3_000)
                 .mapToObj(i -> "order-" + i)

@@ -13,7 +13,7 @@ public final class Chart {
     private static final int TOP = 66;
     private static final int ROW_HEIGHT = 18;
 
-    /** The chart has its own background, because a page's theme can differ from the system's. */
+    /** The chart's CSS. It sets its own background, because a page's theme can differ from the system's. */
     private static final String STYLE = """
             <style>
             svg { --paper: #fff; --ink: #1f2328; --grid: #d0d7de; --ahead: #54aeff; --behind: #fb8f44 }
@@ -37,7 +37,7 @@ public final class Chart {
         highestPower = Math.max(1, (int) Math.ceil(Math.log10(Collections.max(ratios))));
     }
 
-    /** Draws at least one row. */
+    /** Returns the chart as SVG. There must be at least one row. */
     public static String svg(List<Row> rows) {
         return new Chart(rows).draw(rows);
     }

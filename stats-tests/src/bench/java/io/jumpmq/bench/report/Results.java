@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The samples of one part's latest run.
+ * The results of the latest run of one part of the benchmark suite.
  *
  * @param conditions a sentence that names the machine, the versions and the date
  */

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** One figure of one workload, for a subject and its reference. Each list is empty, or has a value for each round. */
+/**
+ * One figure of one workload, for the measured broker (the subject) and the broker that it is compared with (the
+ * reference). Each list is empty, or has a value for each round.
+ */
 public record Row(String workload, Figure figure, List<Double> references, List<Double> subjects) {
     int rounds() {
         return Math.max(references.size(), subjects.size());
@@ -16,7 +19,10 @@ public record Row(String workload, Figure figure, List<Double> references, List<
                         .allMatch(value -> value > 0 && Double.isFinite(value));
     }
 
-    /** A machine's speed drifts, so only values of the same round are divided. */
+    /**
+     * The ratio of the subject to the reference in each round. A machine's speed drifts, so only values of the same
+     * round are divided.
+     */
     List<Double> ratios() {
         return IntStream.range(0, rounds())
                 .mapToObj(round -> subjects.get(round) / references.get(round))

@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** Compares two subjects in Markdown. */
+/** A Markdown table that compares a measured broker (the subject) with a reference. */
 public record Table(Results results, String reference, String subject) {
     private static final double TOLERATED_LOSS = 0.03;
 
@@ -57,7 +57,10 @@ public record Table(Results results, String reference, String subject) {
                 .toList();
     }
 
-    /** The median. A zero or a finite median does not hide the rounds that were worse. */
+    /**
+     * Formats the median of the rounds. It adds the worst round if the median would hide it: when the median is zero,
+     * or that round exceeded the time limit.
+     */
     private static String cell(List<Double> values) {
         if (values.isEmpty()) {
             return "not measured";

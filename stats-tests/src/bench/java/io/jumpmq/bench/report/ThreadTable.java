@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Each thread's share of JumpMQ's CPU, in Markdown. A single thread has at most one core, so with a share of 1/n it
- * bounds the node at n busy cores. Event loops and G1's workers grow with the cores, so they set no bound. The
- * compilers' work ends, so the shares leave it out.
+ * A Markdown table of each thread's share of JumpMQ's CPU. A single thread can use at most one core, so one with a
+ * share of 1/n limits the node to n busy cores. The numbers of event loops and of G1's workers grow with the cores, so
+ * they set no limit. The JIT compilers' work ends after the warm-up, so the shares leave it out.
  */
 public record ThreadTable(Results results) {
     private static final String PREFIX = "thread ";
@@ -44,7 +44,7 @@ public record ThreadTable(Results results) {
         return thread.contains("Compiler") ? COMPILERS : "`" + thread + "`";
     }
 
-    /** Means over the rounds. Empty if no thread was measured. */
+    /** The table, with means over the rounds; empty if no thread was measured. */
     public String markdown() {
         Map<String, List<Outcome>> workloads = results.outcomes().stream()
                 .filter(outcome -> outcome.subject().startsWith(PREFIX))

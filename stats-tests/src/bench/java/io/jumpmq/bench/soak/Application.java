@@ -15,7 +15,7 @@ final class Application {
     private final String exchange;
     private final Traffic traffic;
 
-    /** The channels that consume from each queue. Both are ordered by age. */
+    /** The channels that consume from each queue. Queues and channels are both listed oldest first. */
     private final Map<String, List<Channel>> consumers = new LinkedHashMap<>();
 
     Application(Clients clients, Kind kind) throws Exception {

@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
-/** The clients' threads. Each repeats a step, with a pause that keeps the load light. */
+/** The client threads of the soak test. Each repeats a step, with a pause that keeps the load light. */
 final class Churn implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(3);
     private static final List<String> MONITORED =
@@ -51,7 +51,10 @@ final class Churn implements AutoCloseable {
         application.delete();
     }
 
-    /** Only the end of the connection deletes the queue, and with it the ring. */
+    /**
+     * Sends messages through an auto-delete ring to an exclusive queue, and leaves the deletion of both to the end of
+     * the connection.
+     */
     private static boolean useExclusiveQueue(Clients clients) throws Exception {
         Channel channel = clients.openConnection();
         try {
@@ -72,7 +75,10 @@ final class Churn implements AutoCloseable {
         }
     }
 
-    /** Only its timer deletes the queue. One message expires before it, and the other with it. */
+    /**
+     * Declares a queue with two messages, and leaves its deletion to {@code x-expires}. One message expires before the
+     * queue, and the other with it.
+     */
     private static void abandonQueue(Clients clients, Channel channel) throws IOException {
         String queue = Clients.unique("EXPIRING");
         Map<String, Object> arguments = Map.of("x-queue-type", anyOf(List.of("classic", "quorum")), "x-expires", 5_000);
@@ -87,7 +93,7 @@ final class Churn implements AutoCloseable {
         clients.count(Count.QUEUES, 1);
     }
 
-    /** Some statistics exist only while they are read. */
+    /** Reads a random node's API and metrics, because some statistics exist only while they are read. */
     private void monitor() throws IOException, InterruptedException {
         Node node = broker.node(1 + Clients.random(broker.size()));
         node.get(node.ports.management(), "/api/" + anyOf(MONITORED));
@@ -119,7 +125,7 @@ final class Churn implements AutoCloseable {
         }
     }
 
-    /** Returns when the last messages have arrived. */
+    /** Stops the threads, and returns when the last messages have arrived. */
     void stop() throws ExecutionException, InterruptedException {
         isStopping = true;
         for (Future<?> thread : threads) {

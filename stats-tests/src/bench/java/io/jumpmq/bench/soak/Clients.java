@@ -43,7 +43,7 @@ final class Clients {
         return ThreadLocalRandom.current().nextInt(bound);
     }
 
-    /** Names are never reused, so that state which the broker keeps by name accumulates. */
+    /** A new unique name. Names are never reused, so that a leak of state that the broker keeps by name accumulates. */
     static String unique(String prefix) {
         return prefix + "-" + UUID.randomUUID();
     }
@@ -76,7 +76,7 @@ final class Clients {
         return channel(connection);
     }
 
-    /** If the channel has its own connection, closes or resets that. */
+    /** Closes a channel. If it has its own connection, that connection is closed or reset. */
     void close(Channel channel) throws IOException {
         Socket socket = sockets.remove(channel.getConnection());
         if (socket == null) {

@@ -14,7 +14,10 @@ enum Kind {
     RING("classic", 3),
     ORDERED_RING("quorum", 3);
 
-    /** Longer than any run, so that no message expires, and a timer that outlives its queue shows as a leak. */
+    /**
+     * The TTL of queues and messages. It is longer than any run, so that no message expires, and a timer that outlives
+     * its queue shows as a leak.
+     */
     static final int LIFETIME_MILLIS = 7 * 24 * 3_600_000;
 
     private final String queueType;
@@ -33,7 +36,7 @@ enum Kind {
         return this == ELASTIC_CLASSIC || this == ELASTIC_QUORUM;
     }
 
-    /** Half of the members of an elastic queue have a name. */
+    /** The arguments of a new consumer. Half of an elastic queue's consumers get an {@code x-member-id}. */
     Map<String, Object> consumerArguments() {
         return isElastic() && Clients.random(2) == 0 ? Map.of("x-member-id", Clients.unique("member")) : Map.of();
     }
@@ -47,7 +50,10 @@ enum Kind {
         channel.exchangeDeclare(name, isRing() ? "x-consistent-hash" : "fanout", true, false, arguments);
     }
 
-    /** With few buckets and short lifetimes, an elastic queue reaches its full size early in the warm-up. */
+    /**
+     * Declares a queue of this kind. An elastic one gets few buckets and short lifetimes for members and ids, so that
+     * its state reaches its full size early in the warm-up.
+     */
     void declareQueue(Channel channel, String name) throws IOException {
         Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", queueType));
         arguments.put("x-expires", LIFETIME_MILLIS);

@@ -2,7 +2,7 @@ package io.jumpmq.bench.soak;
 
 /** What the soak samples on each node, and by how much it may grow in a third of the run. */
 enum Resource {
-    /** The catalog's log takes about 3 MB before each snapshot. */
+    /** The live heap. Its allowance covers the catalog's log, which grows to about 3 MB before each snapshot. */
     HEAP("live heap, MB", 3),
 
     /** The live instances of JumpMQ's own classes show a leak that is too small for {@link #HEAP}. */

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * @param details the JVM's class histogram and summary of native memory
  */
 record Sample(Map<Resource, Double> values, String details) {
-    /** The histogram collects the whole heap first. */
+    /** Samples a node. Taking the class histogram causes a full garbage collection first. */
     static Sample of(Node node) throws IOException {
         String pid = Long.toString(node.pid());
         double resident = node.residentKilobytes();
@@ -64,7 +64,7 @@ record Sample(Map<Resource, Double> values, String details) {
         return Double.parseDouble(matcher.group(1));
     }
 
-    /** A file that the node deletes meanwhile has the length 0. */
+    /** The total size of a directory's files. A file that the node deletes meanwhile counts as 0. */
     private static long bytes(Path directory) throws IOException {
         long sum = 0;
         for (Path entry : entries(directory)) {

@@ -11,19 +11,22 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** Measures the parts that the arguments name, and writes the page, also after an interruption. Exits with 1 if a workload failed. */
+/**
+ * Runs the parts of the benchmark suite that the arguments name, and writes BENCHMARKS.md, also after an interruption.
+ * Exits with 1 if a workload failed.
+ */
 public final class Benchmarks {
     private Benchmarks() {}
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
-        Locale.setDefault(Locale.ROOT); // PerfTest formats its numbers with it.
+        Locale.setDefault(Locale.ROOT); // PerfTest formats its numbers with the default locale.
         Map<Part, Recorder> recorders = new LinkedHashMap<>();
         for (String argument : arguments) {
             Part part = Part.valueOf(argument.toUpperCase(Locale.ROOT));
             recorders.put(part, new Recorder(part.file(), conditions(part)));
         }
         PrintStream console = System.out;
-        System.setOut(new PrintStream(OutputStream.nullOutputStream())); // PerfTest announces each of its consumers.
+        System.setOut(new PrintStream(OutputStream.nullOutputStream())); // PerfTest would print a line for each consumer.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> finish(recorders.values(), console)));
 
         for (Map.Entry<Part, Recorder> entry : recorders.entrySet()) {

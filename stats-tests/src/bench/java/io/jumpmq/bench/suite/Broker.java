@@ -46,7 +46,7 @@ public final class Broker implements AutoCloseable {
         directory = Files.createTempDirectory(Settings.scratch(), "broker");
     }
 
-    /** Returns when every node accepts clients. The configuration has the format of rabbitmq.conf. */
+    /** Starts the nodes, and returns when each accepts clients. The configuration has the format of rabbitmq.conf. */
     public static Broker start(Product product, Layout layout, String configuration) throws Exception {
         Broker broker = new Broker(product, layout);
         try {
@@ -99,7 +99,7 @@ public final class Broker implements AutoCloseable {
                 + "\nssl_options.keyfile = " + key + "\n";
     }
 
-    /** Nodes are numbered from 1. */
+    /** The node with this number, counted from 1. */
     public Node node(int number) {
         return nodes.get(number - 1);
     }
@@ -152,7 +152,7 @@ public final class Broker implements AutoCloseable {
         return nodes.stream().mapToLong(node -> node.cpu().toNanos()).sum() / 1e3;
     }
 
-    /** Of all nodes. */
+    /** The resident memory of all nodes together, in megabytes. */
     double residentMegabytes() throws IOException {
         long kilobytes = 0;
         for (Node node : nodes) {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/** A load generator. Both take PerfTest's options, and print a line of rates each second. */
+/** The load generators. Both take PerfTest's options, and print a line of rates each second. */
 enum Client {
     /** RabbitMQ's PerfTest. It runs in this JVM, so that only the first workloads wait for its compilation. */
     PERF_TEST {

@@ -9,7 +9,7 @@ import java.util.List;
 public final class Commands {
     private Commands() {}
 
-    /** Returns the output. */
+    /** Runs a command, and returns its output. */
     public static String run(List<String> command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /**
- * A product during one part. Its broker starts and warms up once, and again after a failure, so that one failure does
- * not spoil the other workloads.
+ * One product's broker during one part of the benchmark suite. It starts and warms up once, and again after a failure,
+ * so that one failure does not spoil the other workloads.
  */
 final class Contestant implements AutoCloseable {
     private final Product product;
@@ -23,7 +23,10 @@ final class Contestant implements AutoCloseable {
         this.warmUp = warmUp;
     }
 
-    /** The products take turns in the rounds of each workload. The figures of the warm-up are the first row. */
+    /**
+     * Runs all workloads on all products, which take turns in each round. The figures of the warm-up become the first
+     * row of the table.
+     */
     static void compare(
             List<Product> products,
             Broker.Layout layout,
@@ -65,7 +68,10 @@ final class Contestant implements AutoCloseable {
         }
     }
 
-    /** A single node is suspended between its workloads. A cluster is not: its nodes would elect new leaders. */
+    /**
+     * Runs a workload. A single node is suspended between its workloads. A cluster is not: its nodes would elect new
+     * leaders.
+     */
     private Map<Figure, Double> run(Workload workload) throws Exception {
         Broker broker = running.orElseThrow();
         if (broker.size() > 1) {

@@ -59,7 +59,7 @@ final class Failover implements Workload {
         return Map.of(Figure.PAUSE, longestPause / 1e6);
     }
 
-    /** Returns the body of the message that was confirmed. */
+    /** Publishes until a message is confirmed, and returns that message's body. */
     private static String publishUntilConfirmed(Channel channel, String queue) throws Exception {
         long start = System.nanoTime();
         while (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) < LIMIT_MILLIS) {

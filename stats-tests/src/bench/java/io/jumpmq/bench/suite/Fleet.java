@@ -17,7 +17,10 @@ import javax.net.ssl.SSLSocketFactory;
 final class Fleet implements AutoCloseable {
     private static final int AT_ONCE = 2_000;
 
-    /** The clients share the broker's cores. With more handshakes at once, all of them can time out again and again. */
+    /**
+     * The most TLS handshakes at once. The clients share the broker's cores, and with more handshakes all of them can
+     * time out again and again.
+     */
     private static final int AT_ONCE_WITH_TLS = 200;
 
     private static final int RETRY_MILLIS = 1_000;

@@ -47,12 +47,12 @@ final class Growth {
         }
     }
 
-    /** A consumer for each queue, always on four connections. */
+    /** A workload with this many queues, each with a consumer, always on four connections. */
     private static Workload queues(int count) {
         return steady(PERF_TEST, count, LOAD + " -r 5000 -y 4 -Y " + count / 4, 1, CPU);
     }
 
-    /** A consumer on each connection, always on 48 queues. */
+    /** A workload with this many connections, each with a consumer, always on 48 queues. */
     private static Workload connections(int count) {
         return steady(BATCHING, 48, LOAD + " -r 5000 -y " + count, 1, CPU);
     }

@@ -23,7 +23,10 @@ final class LightConnection {
     private static final int HEADER_BYTES = 7;
     private static final int CHANNEL = 1;
 
-    /** The Java client's default. Without it, a client that the listen backlog has dropped could wait for minutes. */
+    /**
+     * The handshake timeout, which is the Java client's default. Without it, a client that the listen backlog has
+     * dropped could wait for minutes.
+     */
     private static final int HANDSHAKE_MILLIS = 10_000;
 
     private final Socket socket;

@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Thousands of connections to a new broker: idle, each with a consumer of the same queue, and after their node's death. */
+/**
+ * Measures thousands of connections to a new broker: idle ones, ones that all consume from the same queue, and their
+ * reconnection after their node is killed.
+ */
 record ManyConnections(int count) {
     private static final String QUEUE = "shared";
 
@@ -50,7 +53,7 @@ record ManyConnections(int count) {
         }
     }
 
-    /** Also records the broker's CPU for each connection. */
+    /** Records a step's duration, and the broker's CPU time per connection. */
     private void time(Trial trial, Figure figure, Trial.Step step) throws Exception {
         Stopwatch stopwatch = new Stopwatch(trial.broker);
         trial.time(figure, step);

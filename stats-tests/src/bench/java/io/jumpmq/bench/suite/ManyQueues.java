@@ -80,7 +80,7 @@ record ManyQueues(String type, int count) implements Trial.Script {
         return new Gson().toJson(Map.of("exchanges", List.of(ring), "queues", queues, "bindings", bindings));
     }
 
-    /** Returns when each queue has confirmed a persistent message. */
+    /** Publishes a persistent message to each queue, and returns when all are confirmed. */
     private static void publishToAll(Node node, List<String> queues) throws Exception {
         try (Connection connection = node.connect()) {
             List<String> left = publish(connection.createChannel(), queues);
@@ -91,7 +91,7 @@ record ManyQueues(String type, int count) implements Trial.Script {
         }
     }
 
-    /** Returns the queues whose message was nacked or returned. */
+    /** Publishes one message to each queue, and returns the queues whose message was nacked or returned. */
     private static List<String> publish(Channel channel, List<String> queues) throws Exception {
         NavigableMap<Long, String> unconfirmed = new ConcurrentSkipListMap<>();
         Queue<String> refused = new ConcurrentLinkedQueue<>();

@@ -45,7 +45,7 @@ final class Neighbours {
         return Math.toIntExact(BUSY.depth(broker));
     }
 
-    /** The load returns its number of messages. */
+    /** Measures the quiet queue's latency while {@code load} runs. The load returns its number of messages. */
     private Map<Figure, Double> measure(Broker broker, Figure rate, Callable<Integer> load) throws Exception {
         Map<Figure, Double> figures = new EnumMap<>(Figure.class);
         Node node = broker.node(1);

@@ -32,7 +32,10 @@ public final class Node {
     private final Path log;
     private Process process;
 
-    /** Listed once the node is ready, because listing descendants reads all of /proc. */
+    /**
+     * The node's processes. They are listed once, when the node is ready, because listing descendants reads all of
+     * /proc.
+     */
     private List<ProcessHandle> processes = List.of();
 
     Node(ProcessBuilder command, Ports ports, Path data) throws IOException {
@@ -164,7 +167,7 @@ public final class Node {
     void kill() {
         Stream.concat(tree().stream(), processes.stream()).forEach(ProcessHandle::destroyForcibly);
         process.onExit().join();
-        processes = List.of(); // A dying descendant would report its CPU for a while, and then no longer.
+        processes = List.of(); // Stop counting the CPU of dying descendants, whose times will vanish.
     }
 
     private List<ProcessHandle> living() throws IOException {

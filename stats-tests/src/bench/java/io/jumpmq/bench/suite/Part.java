@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What one argument of {@code benchmarks.sh} measures. Each part has a results file and a section of the page. */
+/**
+ * A part of the benchmark suite, which one argument of {@code benchmarks.sh} selects. Each part has a results file and
+ * a section of BENCHMARKS.md.
+ */
 enum Part {
     SINGLE(RabbitMq.NAME, JumpMq.NAME),
     TLS(RabbitMq.NAME, JumpMq.NAME),

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 
 /** The loopback ports of one node. */
 public record Ports(int amqp, int amqps, int management, int metrics, int cluster) {
-    /** The range ends where Linux starts to give ports to clients. */
+    /** The first port of the range. The range ends where Linux's ephemeral ports begin. */
     private static final int FIRST = Settings.firstPort();
 
     private static final int COUNT = 32_768 - FIRST;

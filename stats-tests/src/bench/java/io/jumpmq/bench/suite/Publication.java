@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes the page and its chart from the results files, and prints the tables. A part without a file keeps its section. */
+/**
+ * Writes BENCHMARKS.md and its chart from the results files, and prints the tables. The section of a part that has no
+ * results file stays unchanged.
+ */
 final class Publication {
     private static final String CHART = "results/ratios.svg";
 

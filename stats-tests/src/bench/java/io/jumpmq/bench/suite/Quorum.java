@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** A ring of quorum queues on three nodes. The failover comes last, because a restarted node is cold. */
+/**
+ * The workloads for a ring of quorum queues on three nodes. The failover comes last, because a restarted node is not
+ * warmed up.
+ */
 final class Quorum {
     private static final Topology RING = new Topology(48);
     private static final String LOAD = "-x 2 -s 1000 -f persistent -c 1000 -q 200 ";

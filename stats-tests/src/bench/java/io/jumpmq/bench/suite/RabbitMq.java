@@ -18,7 +18,10 @@ record RabbitMq(Path home) implements Product {
 
     private static final Pattern NODE_DOWN = Pattern.compile("node '?n\\d@localhost'? down");
 
-    /** Erlang would otherwise start its port mapper as a daemon, which outlives the benchmark. */
+    /**
+     * A shell command that starts epmd as a child process. Erlang would otherwise start it as a daemon, which outlives
+     * the benchmark.
+     */
     private static final String WITH_PORT_MAPPER = "epmd & exec \"$0\"";
 
     @Override

@@ -25,7 +25,10 @@ final class SingleNode {
 
     private SingleNode() {}
 
-    /** The order matters: resident memory, and the CPU for cleaning up, depend on what ran before. */
+    /**
+     * The workloads, in the order in which they run. The order matters: resident memory, and the CPU for cleaning up,
+     * depend on what ran before.
+     */
     private static List<Titled> workloads(Recorder recorder) {
         int count = 200 * Settings.seconds();
         return List.of(
@@ -68,7 +71,10 @@ final class SingleNode {
         Contestant.compare(products(), Broker.Layout.SINGLE, warmUp, workloads(recorder), recorder);
     }
 
-    /** The short loads at the end reach the code that the first one does not, and warm PerfTest up. */
+    /**
+     * Warms a broker up with one long load, whose figures it returns. Three short loads follow, which reach the code
+     * that the long one does not, and warm PerfTest up.
+     */
     private static Map<Figure, Double> warmUp(Broker broker) throws Exception {
         Map<Figure, Double> figures = Workload.first(BATCHING, 48, RING).run(broker);
         for (String options : List.of("-x 1 -y 0" + CONFIRMED, "-x 1 -y 1" + CONFIRMED, "-x 1 -y 1 -a -s 1024")) {
@@ -77,7 +83,10 @@ final class SingleNode {
         return figures;
     }
 
-    /** On brokers of their own, because a TLS listener adds to the resident memory of the other workloads. */
+    /**
+     * Runs the TLS workloads on separate brokers, because a TLS listener would add to the resident memory of the other
+     * workloads.
+     */
     static void tls(Recorder recorder) throws IOException, InterruptedException {
         Contestant.compare(
                 products(),

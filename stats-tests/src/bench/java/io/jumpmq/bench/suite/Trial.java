@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Steps on a new broker, and their figures. A step that exceeds the limit is recorded as such and ends the trial. The
- * figures before it are kept.
+ * Runs a sequence of timed steps on a new broker, and records their figures. A step that exceeds the time limit is
+ * recorded as such and ends the trial. The figures before it are kept.
  */
 final class Trial {
     final Broker broker;
@@ -77,7 +77,7 @@ final class Trial {
         }
     }
 
-    /** The following figures get another title. */
+    /** Sets the title under which the following figures are recorded. */
     void continueAs(String nextTitle) {
         record("");
         title = nextTitle;

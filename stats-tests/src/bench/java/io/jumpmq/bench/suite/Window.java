@@ -35,14 +35,14 @@ final class Window {
             return rate("confirmed").orElse(rate("sent").orElseThrow());
         }
 
-        /** Without consumers, a message is complete when it is published. */
+        /** The rate of received messages, or of published ones if the load has no consumers. */
         double completed() {
             return rate("received").orElse(published());
         }
 
         double latency(Pattern pattern, int group) {
             Matcher latencies = pattern.matcher(line);
-            // A second without any message is the slowest.
+            // A second without any message counts as an infinite latency.
             return latencies.find() ? number(latencies.group(group)) : Double.POSITIVE_INFINITY;
         }
     }
@@ -99,7 +99,7 @@ final class Window {
         };
     }
 
-    /** The messages after the first report, which only marks the start. */
+    /** The number of messages since the first report, which only marks the start. */
     private double count(ToDoubleFunction<Report> rate) {
         double sum = 0;
         for (int i = 1; i < reports.size(); i++) {

@@ -43,7 +43,7 @@ class ReportTest {
     }
 
     @Test
-    void aTablePairsRoundsAndNamesWhatIsMissing() {
+    void aTableComputesRatiosPerRoundAndNamesFailedRounds() {
         assertThat(table.markdown()).isEqualTo("""
                 Medians of 3 rounds. On a test machine.
 
@@ -84,7 +84,7 @@ class ReportTest {
     }
 
     @Test
-    void zeroIsNoResult() {
+    void aRateOfZeroIsRefusedAsAResult() {
         assertThatThrownBy(() -> new Outcome(1, "New", "Small", Map.of(Figure.RATE, 0.0)))
                 .hasMessageContaining("nothing was measured");
     }
@@ -103,7 +103,7 @@ class ReportTest {
     }
 
     @Test
-    void onlySingleThreadsBoundANode() {
+    void theThreadTableGivesAScalingLimitOnlyForSingleThreads() {
         List<Outcome> outcomes = new ArrayList<>(table.results().outcomes());
         outcomes.addAll(ThreadTable.outcomes(
                 1,

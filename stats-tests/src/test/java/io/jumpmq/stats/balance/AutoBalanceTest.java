@@ -58,7 +58,7 @@ class AutoBalanceTest {
     }
 
     @Test
-    void unevenLoadMovesNothingWhileAllKeepUp() {
+    void anUnevenLoadMovesNoBucketsWhileAllConsumersKeepUp() {
         Fleet fleet = new Fleet(EVEN.withZipf(1.0).withLoad(0.3), Balance.AUTO, 20, SEED).runUntil(60);
         assertThat(fleet.percentOfBucketsMoved()).isZero();
     }
@@ -76,7 +76,7 @@ class AutoBalanceTest {
     }
 
     @Test
-    void anOverloadedQueueNeedsMoreConsumersWithAnyBalance() {
+    void anOverloadedQueueNeedsMoreConsumersInEveryBalanceMode() {
         for (Balance balance : Balance.values()) {
             Verdict verdict = verdict(EVEN.withLoad(1.3), balance);
             assertThat(verdict.kind()).as(balance.text()).isEqualTo(Kind.NEEDS_CONSUMERS);
@@ -85,14 +85,14 @@ class AutoBalanceTest {
     }
 
     @Test
-    void aSlowMemberIsNamed() {
+    void theVerdictNamesASlowMember() {
         Verdict verdict = verdict(EVEN.withLoad(0.6).withTwoSlowConsumers(), Balance.KEYS);
         assertThat(verdict.kind()).isEqualTo(Kind.SLOW_MEMBER);
         assertThat(verdict.member()).isIn(Fleet.id(0), Fleet.id(1));
     }
 
     @Test
-    void aKeyThatNoConsumerCanServeIsTooHotWithAnyBalance() {
+    void aKeyTooBusyForOneConsumerIsReportedAsHotInEveryBalanceMode() {
         for (Balance balance : Balance.values()) {
             Verdict verdict = verdict(EVEN.withZipf(1.3).withLoad(0.5), balance);
             assertThat(verdict.kind()).as(balance.text()).isEqualTo(Kind.HOT_KEY);

@@ -18,13 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The targets of {@code x-balance=auto}, and its figures in docs/hot-keys.md. Each is the worst of its seeds, and is
- * written to {@code target/balance/}.
+ * Checks the targets of {@code x-balance=auto}, and measures its figures in docs/hot-keys.md. Each figure is the worst
+ * result over several seeds, and is written to {@code target/balance/}.
  */
 class AutoTargetsTest {
     private static final Path FOLDER = Path.of("target", "balance");
 
-    /** The rule was tuned on seeds below 100. */
+    /** The first seed to test. The balancer was tuned on seeds below 100. */
     private static final long FIRST_SEED = 101;
 
     private static final int SEEDS = Integer.getInteger("balance.seeds", 1);

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The figures of docs/hot-keys.md. Each is the worst of its seeds, and is written to {@code target/balance/}. */
+/**
+ * Measures and checks the load balancing figures of docs/hot-keys.md. Each is the worst result over several seeds, and
+ * is written to {@code target/balance/}.
+ */
 class BalanceTargetsTest {
     private static final Path FOLDER = Path.of("target", "balance");
     private static final int SEEDS = Integer.getInteger("balance.seeds", 1);
@@ -41,7 +44,7 @@ class BalanceTargetsTest {
 
     @ParameterizedTest
     @CsvSource({"0.6,12", "0.8,12", "1.0,12", "1.2,12", "0.6,48", "0.8,48", "1.0,48", "1.2,48"})
-    void theBusiestMemberStaysWithinATenthOfTheBound(double exponent, int members) {
+    void theBusiestMembersLoadStaysWithinTenPercentOfTheLowerBound(double exponent, int members) {
         String name = "Zipf " + exponent + ", " + members + " members, ";
         for (long seed = 1; seed <= SEEDS; seed++) {
             Simulation simulation = new Simulation(members, seed);
@@ -81,7 +84,7 @@ class BalanceTargetsTest {
 
     @ParameterizedTest
     @CsvSource({"12,1000", "48,1000", "12,10", "48,10"})
-    void aBalancedQueueComesToRest(int members, int perSecond) {
+    void aBalancedQueueStopsMovingBuckets(int members, int perSecond) {
         String name = "Zipf 0.8, " + perSecond + " a second, " + members + " members, % of keys moved later";
         for (long seed = 1; seed <= SEEDS; seed++) {
             Simulation simulation = new Simulation(members, seed);

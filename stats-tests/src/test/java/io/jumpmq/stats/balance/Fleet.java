@@ -179,7 +179,7 @@ final class Fleet {
                 * workers.stream().mapToDouble(worker -> worker.speed).sum();
     }
 
-    /** At speed 0, a consumer starts no further message. */
+    /** Sets a consumer's speed. At speed 0, it starts no further message. */
     void setSpeed(int consumer, double speed) {
         workers.get(consumer).speed = speed;
         workers.get(consumer).work();
@@ -255,7 +255,7 @@ final class Fleet {
         return busyMillis / now / capacity();
     }
 
-    /** A bucket that moves twice counts twice. */
+    /** The percentage of buckets that have moved. A bucket that moves twice counts twice. */
     double percentOfBucketsMoved() {
         return 100.0 * snapshot().figures().bucketsMoved() / BUCKETS;
     }

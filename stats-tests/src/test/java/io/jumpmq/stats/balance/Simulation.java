@@ -66,7 +66,10 @@ final class Simulation {
         assignment.forEachMove(before, (bucket, from, to) -> keysMoved += keys.share(bucket));
     }
 
-    /** The busiest member's load over the bound, which is the larger of the mean and the hottest bucket. */
+    /**
+     * The busiest member's load divided by its lower bound, which is the larger of the mean load and the hottest
+     * bucket's load.
+     */
     private double excess(Workload workload) {
         Map<String, Double> loads = new HashMap<>();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {
@@ -75,7 +78,7 @@ final class Simulation {
         return Collections.max(loads.values()) / Math.max(1.0 / members.size(), workload.hottest());
     }
 
-    /** A key that moves twice counts twice. */
+    /** The percentage of keys that have moved. A key that moves twice counts twice. */
     double percentOfKeysMoved() {
         return 100 * keysMoved;
     }

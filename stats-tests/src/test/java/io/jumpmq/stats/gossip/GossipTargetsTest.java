@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The targets of docs/gossip.md. Each figure is the worst of its seeds, and is written to {@code target/gossip/}. */
+/**
+ * Checks the targets of docs/gossip.md. Each figure is the worst result over several seeds, and is written to {@code
+ * target/gossip/}.
+ */
 class GossipTargetsTest {
     private static final Path FOLDER = Path.of("target", "gossip");
     private static final Network USUAL = Network.tenRegions(0.01);
@@ -83,13 +86,13 @@ class GossipTargetsTest {
     }
 
     @Test
-    void aBurstSurvivesDistanceAndLoss() {
+    void aBurstReachesAllMembersDespiteLatencyAndPacketLoss() {
         checkBadNetworks(100, 2);
     }
 
     @Test
     @Tag("long")
-    void aBurstSurvivesDistanceAndLossWithAThousandMembers() {
+    void aBurstReachesAThousandMembersDespiteLatencyAndPacketLoss() {
         checkBadNetworks(1_000, 2);
     }
 
@@ -99,7 +102,7 @@ class GossipTargetsTest {
     }
 
     @Test
-    void tenMinutesOfLoadLeaveNothingCirculating() {
+    void payloadsStopWithinTwoSecondsAfterTenMinutesOfLoad() {
         Spread spread = Scenarios.bursts(300, 14, USUAL, 1);
 
         check("ten minutes at 14, seconds until equal", 2, 1, seed -> spread.seconds());
@@ -108,26 +111,26 @@ class GossipTargetsTest {
 
     @ParameterizedTest
     @CsvSource({"14, 8, 20", "100, 12, 3"})
-    void aSmallClusterIsQuietAndNoticesACrash(int size, double seconds, int seeds) {
+    void aSmallClusterSendsLittleWhileIdleAndDetectsACrashInTime(int size, double seconds, int seeds) {
         check("idle at " + size + ", bytes a second", 1_000, 1, seed -> Scenarios.idleBytesPerSecond(size, seed));
         check("crash at " + size + ", seconds", seconds, seeds, seed -> Scenarios.crashSeconds(size, seed));
     }
 
     @Test
     @Tag("long")
-    void aThousandMembersAreQuietAndNoticeACrash() {
-        aSmallClusterIsQuietAndNoticesACrash(1_000, 18, 2);
+    void aThousandMembersSendLittleWhileIdleAndDetectACrashInTime() {
+        aSmallClusterSendsLittleWhileIdleAndDetectsACrashInTime(1_000, 18, 2);
     }
 
     @Test
-    void lossCausesNoFalseDown() {
+    void packetLossGetsNoRunningMemberDeclaredDown() {
         checkFalseDowns(20);
     }
 
     @Test
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void lossCausesNoFalseDownInTenThousandNodeHours() {
+    void packetLossGetsNoRunningMemberDeclaredDownInTenThousandNodeHours() {
         checkFalseDowns(10_000);
     }
 
@@ -167,7 +170,7 @@ class GossipTargetsTest {
     }
 
     @Test
-    void aSeedRepeatsItsRun() {
+    void theSameSeedGivesTheSameResult() {
         assertThat(Scenarios.bursts(1, 14, USUAL, 7))
                 .isEqualTo(Scenarios.bursts(1, 14, USUAL, 7))
                 .isNotEqualTo(Scenarios.bursts(1, 14, USUAL, 8));

@@ -14,6 +14,8 @@ final class Scenarios {
     private Scenarios() {}
 
     /**
+     * How broadcasts spread through a cluster.
+     *
      * @param seconds from the last broadcast until all members have all items
      * @param quietSeconds from the last broadcast until the last payload was sent
      * @param copies how often a member received an item, on average

@@ -19,14 +19,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members that run the real core, on one thread and in steps of a millisecond. The seed decides everything. Datagrams have
- * their real size, but are not encrypted, which would take most of the time.
+ * Simulates members that run the real gossip code, on one thread and in steps of a millisecond. The seed decides
+ * everything. Datagrams have their real size, but are not encrypted, which would take most of the time.
  */
 final class Simulation {
     /** The IPv4 and UDP headers. */
     static final int PACKET_HEADER_BYTES = 28;
 
-    /** More than the longest delay of a datagram or a timer. */
+    /** The length of the timer wheel, which exceeds the longest delay of a datagram or a timer. */
     private static final int WHEEL_MILLIS = 4_096;
 
     private static final Seal PADDING = new Seal() {
