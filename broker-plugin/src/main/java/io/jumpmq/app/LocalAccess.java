@@ -23,7 +23,7 @@ final class LocalAccess implements AutoCloseable {
     private final LocalLogin login;
     private final Set<Path> published = new HashSet<>();
 
-    @SuppressWarnings("AddressSelection") // The IPv4 address is fixed, so that a command finds it whichever IP version its JVM prefers.
+    @SuppressWarnings("AddressSelection") // A fixed address works whichever IP version a command's JVM prefers.
     LocalAccess(ManagementServer server, String prefix, LocalLoginFiles files) throws IOException {
         byte[] random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);

@@ -101,7 +101,7 @@ final class ElasticConsumer {
         container.setReceiveTimeout(50);
         container.setShutdownTimeout(100);
         container.setMessageListener((ChannelAwareMessageListener) (message, proxy) -> {
-            Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // Bypass Spring's proxy, which would reconnect.
+            Channel channel = ((ChannelProxy) proxy).getTargetChannel(); // Spring's proxy would reconnect.
             pool.execute(() -> process(channel, message.getMessageProperties().getDeliveryTag(), message.getBody()));
         });
         container.afterPropertiesSet();

@@ -81,7 +81,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aPolicyEnablesDeduplicationAndIdsSurviveRestartsAndAPurge() throws Exception {
+    void aPolicyTurnsItOnAndIdsSurviveRestartsAndAPurge() throws Exception {
         channel.queueDeclare("q", true, false, false, null);
         setPolicy("{\"deduplication-window\": \"3600000\"}");
         publish("q", 3);
@@ -177,7 +177,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aQueueWithADeduplicationHeaderTakesIdsOnlyFromThatHeader() throws Exception {
+    void aQueueThatNamesAHeaderIgnoresAllOtherIds() throws Exception {
         Map<String, Object> arguments = Map.of("x-deduplication-window", 3_600_000, "x-deduplication-header", "order");
         channel.queueDeclare("q", true, false, false, arguments);
         publish("q", Map.of("order", 17));

@@ -18,7 +18,7 @@ import java.io.UncheckedIOException;
  * is {@linkplain InertWriter escaped} on its way out; only this class sends control sequences to the terminal.
  */
 public final class Console {
-    /** The system property that says which streams are terminals. The launcher sets it, because Java 17 cannot tell. */
+    /** Says whether standard error is a terminal. The launcher sets this property, because Java 17 cannot tell. */
     private static final String TERMINAL_PROPERTY = "jumpmq.terminal";
 
     private static final String INTERACTIVE_PROPERTY = "jumpmq.interactive";

@@ -39,7 +39,7 @@ public final class BindingResources {
     private static final List<UnaryOperator<String>> KEY_SPELLINGS = List.of(
             key -> key,
             key -> URLDecoder.decode(key, UTF_8), // For clients that did not escape the key again for the path.
-            key -> key.replace("%2A", "*")); // Release 755b374 did not escape '*' in a properties_key, and tools have stored such keys.
+            key -> key.replace("%2A", "*")); // Tools have stored keys from release 755b374, which left '*' unescaped.
 
     private final Node node;
     private final RingPauses pauses;

@@ -26,7 +26,7 @@ public final class Benchmarks {
             recorders.put(part, new Recorder(part.file(), conditions(part)));
         }
         PrintStream console = System.out;
-        System.setOut(new PrintStream(OutputStream.nullOutputStream())); // PerfTest would print a line for each consumer.
+        System.setOut(new PrintStream(OutputStream.nullOutputStream())); // PerfTest prints a line per consumer.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> finish(recorders.values(), console)));
 
         for (Map.Entry<Part, Recorder> entry : recorders.entrySet()) {
