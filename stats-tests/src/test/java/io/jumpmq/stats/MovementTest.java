@@ -78,7 +78,7 @@ class MovementTest {
      * expected values come from a simulation with 200,000 keys; the computed ones are exact.
      */
     @Test
-    void tableOfKeysMovedAgainstShiftingDown() {
+    void theMovedSharesOfSwappingAndShiftingDownMatchASimulation() {
         Report report = new Report("moved", "Keys moved by a change, in percent of all");
         report.line("| change | shift down (RabbitMQ) | swap (JumpMQ) | ideal |")
                 .line("|---|---|---|---|");
@@ -208,7 +208,9 @@ class MovementTest {
         return ring;
     }
 
-    /** Chi-squared over all pairs that can occur: each flow, and each queue's keys that stay. */
+    /**
+     * Runs a chi-squared test over all pairs of old and new destination that can occur, including the keys that stay.
+     */
     private static double fit(long[] hashes, RingState<String> before, RingState<String> after) {
         Movement<String> movement = Movement.between(before, after);
         Map<List<String>, Double> expected = new LinkedHashMap<>();

@@ -34,7 +34,10 @@ final class KeyedWorkload implements AutoCloseable {
     private static final int MAX_UNPROCESSED = 2_000;
     private static final long TIMEOUT_SECONDS = 60;
 
-    /** An elastic queue cannot be exclusive, so it gets an expiry in case the demo is killed. */
+    /**
+     * The {@code x-expires} of the demo's elastic queue. Such a queue cannot be exclusive, so it would otherwise remain
+     * if the demo is killed.
+     */
     private static final int EXPIRES_MILLIS = 60_000;
 
     private enum Kind {
@@ -54,7 +57,7 @@ final class KeyedWorkload implements AutoCloseable {
         boolean process(int consumer, int key, int number);
     }
 
-    /** Takes no time, and requeues at random. */
+    /** A handler that takes no time, and requeues at random. */
     private static final class QuickHandler implements Handler {
         private final SplittableRandom random = new SplittableRandom();
 
@@ -191,7 +194,10 @@ final class KeyedWorkload implements AutoCloseable {
         }
     }
 
-    /** Waits on a timer, because the client's few threads are shared by all consumers. */
+    /**
+     * Processes a delivery after its simulated work time. It uses a timer instead of sleeping, because all consumers
+     * share the client's few threads.
+     */
     private void receive(Worker worker, Delivery delivery) throws IOException {
         int millis = handler.workMillis(worker.number);
         if (millis == 0) {

@@ -30,7 +30,7 @@ final class Traffic {
         this.exchange = exchange;
     }
 
-    /** Returns when a batch is confirmed. Its first message is sent twice, for deduplication. */
+    /** Publishes a batch, and waits for its confirms. Its first message is sent twice, to exercise deduplication. */
     void publish() throws Exception {
         List<String> ids =
                 Stream.generate(() -> Clients.unique("message")).limit(BATCH).toList();

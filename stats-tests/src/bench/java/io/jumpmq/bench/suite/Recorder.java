@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Keeps a part's results file current after each workload. The previous run's file stays until the first outcome. */
+/**
+ * Rewrites a {@link Part}'s results file after each workload. The previous run's file stays until the first outcome.
+ */
 final class Recorder {
     private final Path file;
     private final String conditions;
@@ -21,7 +23,7 @@ final class Recorder {
         this.conditions = conditions;
     }
 
-    /** Also prints the outcome, with a remark. */
+    /** Records an outcome, and prints it with a remark. */
     synchronized void add(Outcome outcome, String remark) {
         if (closed) {
             return;

@@ -11,7 +11,10 @@ final class Workload {
     private final double[] shares;
     private final double[] sums;
 
-    /** For equal steps of a random number, the bucket at which the search in {@link #sums} starts. */
+    /**
+     * A lookup table that speeds up drawing: for each equal interval of a random number, the bucket at which the search
+     * in {@link #sums} starts.
+     */
     private final int[] starts = new int[BUCKETS];
 
     private Workload(double[] weights) {
@@ -26,7 +29,10 @@ final class Workload {
         }
     }
 
-    /** The key of rank n has the weight 1/n<sup>exponent</sup>. The seed alone decides the keys' buckets. */
+    /**
+     * A workload in which the key of rank n has the weight 1/n<sup>exponent</sup>. The seed alone decides the keys'
+     * buckets.
+     */
     static Workload zipf(double exponent, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         double[] weights = new double[BUCKETS];
