@@ -139,8 +139,8 @@ class LauncherOptionsTest {
         "server, 2, -Xmx4g -javaagent:missing.jar, G1, 48",
         "router, 16, -XX:MaxRAM=24g, Serial, 64"
     })
-    void theGarbageCollectorAndYoungGenerationSizeDependOnTheMachine(String command, int cores, String options, String collector, int youngMb)
-            throws Exception {
+    void theGarbageCollectorAndYoungGenerationSizeDependOnTheMachine(
+            String command, int cores, String options, String collector, int youngMb) throws Exception {
         measureWithRealJava();
 
         assertThat(javaArguments(command, "JAVA_TOOL_OPTIONS", options + " -XX:ActiveProcessorCount=" + cores))

@@ -161,7 +161,8 @@ class OldStoreTest {
 
     @ParameterizedTest
     @MethodSource("singleNodes")
-    void aDataDirectoryOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path directory) throws Exception {
+    void aDataDirectoryOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path directory)
+            throws Exception {
         unpack(fixture + ".zip", directory);
         assertPassesStoreCheck(directory);
         for (int start = 0; start < 2; start++) {

@@ -81,7 +81,8 @@ class IgnoredSettingsTest {
                     quorum  | dead-letter-strategy    | "at-least-once"  | reject-publish
                     quorum  | overflow                | "reject-publish" | x-overflow overrides
                     """)
-    void anIgnoredPolicyKeyIsReportedOnceAndIsNotListedAsEffective(String type, String key, String value, String reason) {
+    void anIgnoredPolicyKeyIsReportedOnceAndIsNotListedAsEffective(
+            String type, String key, String value, String reason) {
         String queue = "{'durable': true, 'arguments': {'x-overflow': 'drop-head', 'x-queue-type': '" + type + "'}}";
         put("queues", name, queue).expect(201);
         put(

@@ -34,7 +34,8 @@ class ToolRequestsTest {
             {"a":1.5,"b":2.0,"c":true,"d":false} | k~__2iyw | k~fnR5tA
             {"t":{"z":1,"a":{}},"l":[1,"x",[]]} | k~nkQonA | k~zQEu6A
             """)
-    void aBindingHasRabbitMqsPropertiesKeyAndIsAlsoFoundByItsLegacyKey(String arguments, String key, String earlierKey) {
+    void aBindingHasRabbitMqsPropertiesKeyAndIsAlsoFoundByItsLegacyKey(
+            String arguments, String key, String earlierKey) {
         String between = "bindings/" + vhost + "/e/amq.headers/q/q";
         Api.Answer created = api.post(between, "{\"routing_key\":\"k\",\"arguments\":" + arguments + "}")
                 .expect(201);

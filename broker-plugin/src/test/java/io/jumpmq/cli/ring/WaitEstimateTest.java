@@ -20,7 +20,8 @@ class WaitEstimateTest {
             600  | 0   | has settled nothing recently. A wait times out after 30,000 ms
             null | 0   | That queue is down.
             """)
-    void theEstimatedWaitIsThatOfTheSlowestQueueThatLosesKeys(String messages, int rate, String expected) throws Exception {
+    void theEstimatedWaitIsThatOfTheSlowestQueueThatLosesKeys(String messages, int rate, String expected)
+            throws Exception {
         Ring<String> ring = new Ring<>(HashAlgorithm.JUMP);
         List.of("a", "b", "c").forEach(queue -> ring.bind(queue, 1));
         JsonNode status = Json.MAPPER.readTree("""
