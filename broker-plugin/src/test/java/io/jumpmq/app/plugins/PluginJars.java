@@ -14,8 +14,6 @@ import java.util.List;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import javax.tools.JavaCompiler;
@@ -26,8 +24,7 @@ import javax.tools.ToolProvider;
 final class PluginJars {
     static final String MODULUS = "com.example.ModulusHashExchange";
 
-    private static final Path DOCUMENT = Path.of("..", "docs", "plugins.md");
-    private static final Pattern EXAMPLE = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
+    private static final Path EXAMPLE = Path.of("../docs/examples/plugin/ModulusHashExchange.java");
 
     /** The source of an exchange type, with placeholders for its name, members and routing code. */
     private static final String TEMPLATE = """
@@ -89,11 +86,9 @@ final class PluginJars {
         return manifest(Integer.toString(PluginApi.VERSION));
     }
 
-    /** The source of the example in docs/plugins.md. */
+    /** The source of the example that docs/plugins.md describes. */
     static String example() throws IOException {
-        Matcher matcher = EXAMPLE.matcher(Files.readString(DOCUMENT));
-        assertThat(matcher.find()).isTrue();
-        return matcher.group(1);
+        return Files.readString(EXAMPLE);
     }
 
     /** Builds the example's plugin jar, with a title and a version. */
