@@ -155,7 +155,7 @@ final class FailureDetector {
         }
     }
 
-    /** Challenges a suspect. If it is running, it answers with a higher incarnation. */
+    /** Tells a member that it is suspected, and pings it. If it is running, it refutes the suspicion by raising its SWIM incarnation number. */
     static void challenge(Context context, Member suspect, long nowMillis) {
         context.send(suspect, suspect.stateFrame());
         ping(context, suspect, nowMillis);

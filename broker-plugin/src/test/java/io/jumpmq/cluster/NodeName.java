@@ -2,7 +2,7 @@ package io.jumpmq.cluster;
 
 import io.microraft.RaftEndpoint;
 
-/** A node's identity in the engine. */
+/** A node's name as a MicroRaft endpoint. */
 record NodeName(String name) implements RaftEndpoint {
     @Override
     public Object getId() {

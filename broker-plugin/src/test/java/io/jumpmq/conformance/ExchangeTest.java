@@ -198,7 +198,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anAlternateExchangeOfTheWrongTypeIsRefused() throws Exception {
+    void aNonStringAlternateExchangeArgumentIsRefused() throws Exception {
         String exchange = unique("x");
         assertThat(broker.reply(
                         c -> c.exchangeDeclare(exchange, "direct", false, true, Map.of("alternate-exchange", 5))))
@@ -219,7 +219,7 @@ class ExchangeTest {
     }
 
     @Test
-    void anExchangeBoundToAnExchangeIsInUse() throws Exception {
+    void theSourceOfAnExchangeToExchangeBindingCountsAsInUse() throws Exception {
         String exchange = broker.exchange("direct");
         broker.channel().exchangeBind("amq.fanout", exchange, "k");
         assertThat(broker.reply(c -> c.exchangeDelete(exchange, true)))

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Answers that wait until a queue's log is safe. Each is given once, also if the log never becomes safe. On the queue's loop. */
+/** Defers actions, such as confirms, until a queue's earlier writes are safe. If the leader stops first, each action's fallback runs instead. Use it only on the queue's loop. */
 final class SafetyWaits {
     private final MessageLog log;
 

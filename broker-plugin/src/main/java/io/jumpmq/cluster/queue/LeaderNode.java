@@ -30,7 +30,7 @@ final class LeaderNode {
     private final List<LeaderLink> links;
     private final Receiver<LeaderLink> connect = LeaderLink::connect;
 
-    /** The queues that it leads, by store id. */
+    /** The queues that the node leads, by the id under which its store keeps their messages. */
     private final Map<Long, RemoteQueue> queues = new ConcurrentHashMap<>();
 
     /** The queues that have a replica on that node, leader or follower, by their ids in the catalog. */
@@ -47,7 +47,7 @@ final class LeaderNode {
 
     private final Backpressure backpressure;
 
-    /** The last lane number. All peers share it, so that the numbers still grow after a peer was forgotten. */
+    /** The number of the newest lane. All LeaderNode objects of this process share the counter, so a node's lane numbers keep rising even if its object is discarded and created again. */
     private final AtomicLong lanes;
 
     private final Runnable onLinkIdle;
@@ -139,8 +139,7 @@ final class LeaderNode {
     }
 
     /**
-     * Passes a leader's request for a resumption to its queue. The request is ignored until this node's catalog names
-     * that leader, which repeats it.
+     * Handles a leader's request that this loop register its consumers and deliveries again. It is ignored if the local catalog does not show that node as the queue's leader yet; the leader will ask again.
      */
     void resumptionRequested(Loop loop, long id) {
         RemoteQueue leader = queues.get(id);
@@ -180,7 +179,7 @@ final class LeaderNode {
                 dropped.sum());
     }
 
-    /** Counts messages that did not reach the node, and whose publishers wait for no answer. */
+    /** Counts messages that could not be sent to the node and whose loss no publisher learns of: publishes without confirms, and direct replies. */
     void countDropped(DropReason reason, Object place, long messages) {
         dropped.add(messages);
         drops.count(reason, place, messages);

@@ -21,7 +21,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 final class Protocol {
     /** The records from the leader. The ordinal is the type, so new ones go last. */
     enum Request {
-        /** Opens a session for one queue: its id, the epoch, and the follower's store id and generation. */
+        /** Opens a session, which replicates one queue. It contains the queue's id, the leader epoch, the replica's key in the follower's store, and the replica's generation, which rises whenever it may have lost data. */
         BEGIN,
         END,
         /** Stores a message. */
@@ -43,8 +43,7 @@ final class Protocol {
         /** Stores an elastic queue's table of bucket assignments. */
         TABLE,
         /**
-         * Stores the leader's epoch and commit counter: the follower has been sent all that the leader had written by
-         * then.
+         * Records how far the replica has caught up: the leader epoch, and a counter of the turns in which the leader wrote to the queue's log. All those writes have been sent before this record.
          */
         PROGRESS
     }
@@ -57,7 +56,7 @@ final class Protocol {
         INVENTORY,
         /** The follower ignores the session's further records. */
         ENDED,
-        /** Answers a {@link Request#MARK} with the same offset, once all records before it are flushed. */
+        /** Confirms that all records before a {@link Request#MARK} are flushed. It repeats the mark's byte count. */
         HAVE,
         /** Whether the follower is low on disk space. */
         FULL,

@@ -33,8 +33,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs {@link Gossip} with a socket and timers. It broadcasts one topic with one stream: the entries of the cluster's
- * log.
+ * Runs {@link Gossip} with a socket and timers, to broadcast catalog changes to the routers and to track which routers are up.
  */
 final class GossipEndpoint implements GossipOutput {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -204,8 +203,7 @@ final class GossipEndpoint implements GossipOutput {
     }
 
     /**
-     * Whether a router is one of the {@link OlderRouters}. One with this process's own version is not, because builds
-     * between two releases report the earlier release's version.
+     * Whether a router runs release 0.2.0, which cannot read newer catalog changes. Always false if this process reports 0.2.0 too, as development builds after that release do.
      */
     boolean isOlder(Member member) {
         RouterIdentity router = RouterIdentity.of(member);

@@ -97,8 +97,7 @@ final class SessionFlow {
     // The incoming window.
 
     /**
-     * Counts a received transfer. If the window is limited, the transfer has used it up or exceeded it, so it is
-     * announced again.
+     * Counts a received transfer. During an alarm the incoming window is 0 or 1, so any transfer exhausts it and the window must be announced again.
      */
     void received() {
         nextIncomingId++;

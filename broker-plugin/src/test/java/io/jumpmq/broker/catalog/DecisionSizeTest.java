@@ -19,12 +19,12 @@ class DecisionSizeTest {
     }
 
     @Test
-    void aDecisionMayFillTheLimitExactly() {
+    void theChangesOfOneCommandMayTotalExactlyTheSizeLimit() {
         assertThat(verdict(4, Change.MAX_BYTES - Integer.BYTES)).isNull();
     }
 
     @Test
-    void fourChangesOfTheLargestSizeExceedTheLimitByTheirLengthFields() {
+    void theLengthPrefixOfEachChangeCountsTowardsTheSizeLimit() {
         long limit = CatalogLog.MAX_DECISION_BYTES;
         assertThat(verdict(4, Change.MAX_BYTES)).isEqualTo(new Outcome.TooLarge(limit + 4 * Integer.BYTES, limit));
     }

@@ -56,7 +56,7 @@ class LoopTest {
     }
 
     @Test
-    void roundEndActionsRunAfterAllTurnsAndMayAddFurtherActions() {
+    void actionsDeferredUntilTheThreadIsIdleRunAfterAllTurnsAndMayDeferMore() {
         first.run(() -> first.atRoundEnd(() -> first.atRoundEnd(() -> events.add("added"))));
         first.run(() -> first.atRoundEnd(() -> events.add("round")));
         first.run(() -> first.atTurnEnd(() -> events.add("turn")));
@@ -91,7 +91,7 @@ class LoopTest {
     }
 
     @Test
-    void messagesAreHandedOverBeforeTheTurnEndActions() {
+    void messagesForOtherLoopsAreSentBeforeTheEndOfTurnActionsRun() {
         first.run(() -> {
             first.atTurnEnd(() -> events.add("flush, " + secondThread.tasks.size() + " handed over"));
             first.send(first, (Receiver<String>) message -> first.send(second, note, message), "on");
@@ -131,7 +131,7 @@ class LoopTest {
     }
 
     @Test
-    void closingAnOwnersTimersCancelsThePendingOnesAndAllLaterOnes() {
+    void closingATimerGroupCancelsItsPendingTimersAndIgnoresNewOnes() {
         Timers timers = new Timers(first);
         List<Timer> set = new ArrayList<>();
         for (String name : List.of("a", "b", "c", "d", "e")) {

@@ -51,8 +51,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Damages a killed store in one place. A start must refuse the store, serve every message, or quarantine the unreadable
- * ones, as a check predicted. A repair must lose no more than it reports.
+ * Damages the files of a killed node in one place. On restart the node must refuse to start, serve every confirmed message, or quarantine the unreadable ones, whichever the offline store check predicted. If it refuses, a repair must make the store usable again.
  */
 class StoreDamageTest {
     private static final long SEGMENT = 1 << 16;
@@ -299,7 +298,7 @@ class StoreDamageTest {
         }
     }
 
-    /** Checks that a repaired store has no damage, and serves only messages that it had before. */
+    /** Repairs the store, then checks that no damage remains and that the surviving confirmed messages are unchanged. At most one may be lost, or one segment of them if a file was removed, truncated or zeroed. */
     private static void repair(String round, StoreFiles files, Life life) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
             assertThat(store.repair()).as(round).isNotEmpty();
@@ -307,24 +306,30 @@ class StoreDamageTest {
         Report report = files.copy().check();
         assertThat(report.findings()).as(round + ", repaired").isEmpty();
         Outcome outcome = new Outcome(files);
-        int missing = 0;
+        List<String> lost = new ArrayList<>();
         for (long queue = 1; queue <= QUEUES; queue++) {
             for (Map.Entry<Long, String> message : life.confirmed.of(queue).entrySet()) {
                 String found = outcome.served.of(queue).get(message.getKey());
                 if (found == null) {
-                    missing++;
+                    lost.add(message.getValue());
                 } else {
                     assertThat(found).as(round).isEqualTo(message.getValue());
                 }
             }
         }
         boolean fileGone = round.contains("removed") || round.contains("cut to") || round.contains("zeroed");
-        assertThat(missing).as(round + ", messages lost by the repair").isLessThanOrEqualTo(fileGone ? 1_000 : 1);
+        if (fileGone) {
+            assertThat(lost.stream().mapToLong(String::length).sum())
+                    .as(round + ", bytes lost by the repair")
+                    .isLessThanOrEqualTo(SEGMENT);
+        } else {
+            assertThat(lost).as(round + ", messages lost by the repair").hasSizeLessThan(2);
+        }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"catalog", "messages"})
-    void anEmptySubdirectoryIsDamageIfTheOtherHasData(String directory) throws IOException {
+    void startupFailsIfOnlyOneOfTheCatalogAndMessageDirectoriesIsEmpty(String directory) throws IOException {
         StoreFiles files = new Life(1).files.copy();
         for (String path : files.all()) {
             if (path.startsWith(directory)) {

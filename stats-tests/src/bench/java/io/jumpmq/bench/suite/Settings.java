@@ -48,7 +48,7 @@ public final class Settings {
         return counts("CONNECTIONS");
     }
 
-    /** How long imported queues stay idle. */
+    /** How long the many-queues benchmark leaves its queues idle after importing their definitions. */
     static Duration idle() {
         return Duration.ofSeconds(count("IDLE"));
     }
@@ -58,7 +58,7 @@ public final class Settings {
         return Duration.ofSeconds(count("LIMIT"));
     }
 
-    /** The products of a trial. */
+    /** The brokers that the queue and connection benchmarks run on: RabbitMQ, JumpMQ or both. */
     static List<Product> products() {
         return words("BROKERS").map(Settings::product).toList();
     }

@@ -9,22 +9,22 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Derives the {@link Verdict} from a round of the {@link LagMeter}. */
+/** Decides from one {@link LagMeter} measurement whether an elastic queue's consumers keep up, the main reason if they do not, and how many are needed. */
 final class Diagnosis {
     /** The number of needed consumers assumes that they are busy for this share of their time. */
     private static final double UTILISATION = 0.85;
 
-    /** The needed consumers clear the backlog within this multiple of the lag tolerance. */
+    /** The estimate of needed consumers allows this long to clear the backlog, as a multiple of the tolerated lag (one second, or more if messages take long). */
     private static final int DRAIN = 120;
 
-    /** A lag below this multiple of the tolerance may be a random fluctuation, and is ignored. */
+    /** A member that is not stalled counts as lagging only if its oldest message has waited more than this multiple of the tolerated lag (see {@link LagMeter}). Shorter waits may be chance. */
     private static final int LASTING = 3;
 
-    /** A key is blamed for a member's lag if it needs at least this share of the member's capacity. */
+    /** The share of a member's capacity that a bucket must need before its load is blamed for the member's lag. */
     private static final double HOT = 0.5;
 
     /**
-     * A member that works on a single bucket waits for each round trip, and may seem slower than it is by this factor.
+     * A member whose backlog is all in one bucket may get only one message per network round trip. It may then seem up to this many times slower than it is.
      */
     private static final double ROUND_TRIPS = 4;
 
@@ -55,7 +55,8 @@ final class Diagnosis {
         if (members == 0) {
             return verdict(needed > 0 ? Kind.NEEDS_CONSUMERS : Kind.KEEPS_UP, needed, null, -1);
         } else if (lagging.isEmpty() && !lags(round.unowned())) {
-            // Thread pools may have more capacity than they show, so only a lag is a reason to add consumers.
+            // A consumer with a thread pool may be able to do more than was measured, so recommend no further consumers
+            // while nothing lags.
             return verdict(Kind.KEEPS_UP, Math.min(needed, members), null, -1);
         }
         MemberLag worst = lagging.stream()
@@ -91,8 +92,7 @@ final class Diagnosis {
     }
 
     /**
-     * Whether there are hot keys, and most members without one are behind too. The average rates would show that
-     * shortage only much later.
+     * Whether hot keys occupy some members, most of the others are behind too, and there are busy buckets for a further consumer. The estimate from average message rates would ask for that consumer only much later.
      */
     private boolean hotKeysLeaveTooFewMembers() {
         int members = round.members().size();
@@ -125,7 +125,7 @@ final class Diagnosis {
                 && (!lag.member.isSlow || (!lag.isWidelyBehind && ROUND_TRIPS * lag.capacity > round.capacity()));
     }
 
-    /** Whether the bucket's load alone would overload a typical member, or nearly so. */
+    /** Whether the bucket needs at least half of its member's capacity, and a third of that member's demand. For a slow member it must need a typical member's whole capacity, or half of that and over ten times the demand of the other buckets. */
     private boolean bringsTooMuch(BucketLine line, MemberLag lag) {
         double demand = demandOf(line);
         double others = lag.lines.stream().mapToDouble(this::demandOf).sum() - demand;
