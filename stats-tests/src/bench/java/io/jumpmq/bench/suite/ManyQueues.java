@@ -50,7 +50,7 @@ record ManyQueues(String type, int count) implements Trial.Script {
             trial.idle(Settings.idle());
             trial.time(Figure.PUBLISH_TO_ALL, () -> publishToAll(first, queues));
         } finally {
-            trial.put(Figure.DECLARED_DOWN, broker.timesDeclaredDown());
+            trial.put(Figure.DECLARED_DOWN, (double) broker.timesDeclaredDown());
         }
         if (type.equals(QUORUM)) {
             broker.node(3).kill();
