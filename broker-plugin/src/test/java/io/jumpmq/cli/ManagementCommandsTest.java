@@ -229,17 +229,25 @@ class ManagementCommandsTest {
             Result late = run("ring", "drain", "orders", "q2", "--move", "--yes", "--timeout", "0");
             assertThat(late.code()).isEqualTo(1);
             assertThat(late.out())
-                    .contains("before that key's newer messages", "q2 is off the ring")
+                    .contains(
+                            "Backlog to move: q2 with 1 message.",
+                            "before that key's newer messages",
+                            "q2 is off the ring")
                     .doesNotContain("with a backlog and without consumers");
             assertThat(late.err()).contains("the broker continues to move q2");
             assertThat(ok("ring", "show", "orders").out()).contains("Retiring q2: 0 moved, 1 left");
             assertThat(ok("ring", "drain", "orders", "q2", "--cancel").out()).contains("Cancelled: q2");
             assertThat(run("ring", "drain", "orders", "q2", "--cancel").err()).contains("is not retiring");
             assertThat(ok("ring", "history", "orders").out()).contains("the retirement of q2 ended before");
-            assertThat(run("ring", "drain", "orders", "q1", "--move", "--yes").err())
-                    .contains("no queue would be left");
+            Result refused = run("ring", "drain", "orders", "q1", "--move", "--yes");
+            assertThat(refused.err()).contains("no queue would be left");
+            assertThat(refused.out()).doesNotContain("newer messages");
         }
-        assertThat(ok("ring", "drain", "orders", "q2", "--move", "--delete").out())
+        Result unconfirmed = run("ring", "drain", "orders", "q2", "--move", "--delete");
+        assertThat(unconfirmed.out()).contains("Not on this ring: q2 with 1 message.");
+        assertThat(unconfirmed.err()).contains("use --yes");
+        assertThat(ok("ring", "drain", "orders", "q2", "--move", "--delete", "--yes")
+                        .out())
                 .contains("q2 is empty and was deleted");
         assertThat(ok("ctl", "list_queues", "-q", "name", "messages").out()).contains("q1\t1");
     }

@@ -46,4 +46,12 @@ final class MoveConsent {
         }
         return console.confirms(question);
     }
+
+    /** Asks whatever the share of keys is. Without a terminal it refuses instead. */
+    boolean given(Console console, String question) {
+        if (!yes && !console.interactive()) {
+            throw new UsageException(question + " There is no terminal to confirm it; use --yes");
+        }
+        return yes || console.confirms(question);
+    }
 }

@@ -25,7 +25,9 @@ final class RetirementReport {
         String obstacle = retirement.hasNonNull("obstacle")
                 ? "; waiting because " + retirement.path("obstacle").asText()
                 : "";
-        return RingReport.printable(retirement.path("queue").asText() + counts + obstacle);
+        String bind =
+                retirement.path("bind_deferred").asBoolean() ? "; it was bound again, and returns afterwards" : "";
+        return RingReport.printable(retirement.path("queue").asText() + counts + obstacle + bind);
     }
 
     /**
@@ -34,12 +36,10 @@ final class RetirementReport {
      * @param otherShare the share of all keys that move between the remaining queues
      */
     static String order(double otherShare, boolean isOrdered) {
-        String own =
-                "\nEach message of a retiring queue moves to its key's new queue, before that key's newer messages.\n";
         if (otherShare == 0) {
-            return own;
+            return "";
         }
-        return own + "Another " + RingReport.percent(otherShare) + " of all keys move between the remaining queues. "
+        return "Another " + RingReport.percent(otherShare) + " of all keys move between the remaining queues. "
                 + (isOrdered
                         ? "The ring is ordered, so they keep their order too.\n"
                         : "The ring is not ordered (x-ordered), so their newer messages may overtake their older ones.\n");

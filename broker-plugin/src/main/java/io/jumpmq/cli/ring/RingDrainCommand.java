@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.ring.Movement;
@@ -53,7 +54,10 @@ final class RingDrainCommand implements Callable<Integer> {
             description = "Do not wait for consumers: move each message to its key's new queue, in order.")
     private boolean move;
 
-    @Option(names = "--cancel", description = "Stop a move. The queues stay off the ring, and keep their messages.")
+    @Option(
+            names = "--cancel",
+            description =
+                    "Stop a move. The queues keep their messages, and stay off the ring unless they were bound again.")
     private boolean cancel;
 
     @Option(names = "--delete", description = "Delete each queue when it is empty.")
@@ -85,10 +89,12 @@ final class RingDrainCommand implements Callable<Integer> {
         if (cancel) {
             for (String name : queues) {
                 ring.cancelRetirement(name);
-                console.print("Cancelled: " + name + " stays off the ring, and keeps its remaining messages.\n");
+                String place =
+                        ring.state().weights().containsKey(name) ? " is back on the ring" : " stays off the ring";
+                console.print("Cancelled: " + name + place + ", and keeps its remaining messages.\n");
             }
             return ExitCodes.OK;
-        } else if (!remove(ring, before)) {
+        } else if ((move && !confirmUnbound(ring, before)) || !remove(ring, before)) {
             return ExitCodes.NO;
         }
         console.flush(); // The wait may be long, and the user may interrupt it.
@@ -122,6 +128,8 @@ final class RingDrainCommand implements Callable<Integer> {
                     .filter(flow -> !weights.containsKey(flow.from()))
                     .mapToDouble(Movement.Flow::share)
                     .sum();
+            console.print("\n");
+            weights.keySet().forEach(name -> console.print("Backlog to move: " + backlog(ring, name) + ".\n"));
             console.print(RetirementReport.order(otherShare, health.isOrdered()));
         }
         health.warnOf(plan.change(), console);
@@ -134,9 +142,41 @@ final class RingDrainCommand implements Callable<Integer> {
         }
         for (String name : weights.keySet()) {
             console.print("Done: " + name + " is off the ring. "
-                    + (move ? "The broker is moving its messages.\n" : "Waiting for consumers to empty it.\n"));
+                    + (move
+                            ? "Each of its messages moves to its key's new queue, before that key's newer messages.\n"
+                            : "Waiting for consumers to empty it.\n"));
         }
         return true;
+    }
+
+    /**
+     * Asks before moving the messages of queues that are neither on the ring nor retiring from it, because they may
+     * never have belonged to it. Returns false if the operator declines.
+     */
+    private boolean confirmUnbound(LiveRing ring, RingState<String> before) {
+        List<String> unbound = new ArrayList<>(queues);
+        unbound.removeAll(before.weights().keySet());
+        if (!unbound.isEmpty()) {
+            ring.retirements().forEach(one -> unbound.remove(one.path("queue").asText()));
+        }
+        unbound.forEach(name -> console.print("Not on this ring: " + backlog(ring, name) + ".\n"));
+        return unbound.isEmpty()
+                || consent.given(
+                        console,
+                        "Move the messages of " + RingReport.printable(String.join(", ", unbound)) + " into the ring"
+                                + (delete ? ", and delete each emptied queue?" : "?"));
+    }
+
+    /** Names a queue with its message count. A queue whose node is down can still retire, so that is no error. */
+    private static String backlog(LiveRing ring, String name) {
+        String count;
+        try {
+            long messages = ring.messages(name);
+            count = String.format(Locale.ROOT, "with %,d message%s", messages, messages == 1 ? "" : "s");
+        } catch (RefusedException e) {
+            count = "(" + e.getMessage() + ")";
+        }
+        return RingReport.printable(name + " " + count);
     }
 
     private long elapsedSeconds() {
@@ -190,7 +230,7 @@ final class RingDrainCommand implements Callable<Integer> {
     private boolean awaitEmpty(LiveRing ring, String name) throws InterruptedException {
         if (move && ring.state().weights().containsKey(name)) {
             console.showProgress("");
-            console.complain(name + " was bound to the ring again, which ended its move");
+            console.complain(name + " was bound again, and is back on the ring");
             return false;
         }
         long left = ring.messages(name);

@@ -27,6 +27,8 @@ final class RingHistoryCommand implements Callable<Integer> {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
 
+    private static final int MIN_USER_WIDTH = 10;
+
     private final Console console;
 
     @Parameters(index = "0", paramLabel = "EXCHANGE", description = "An exchange of a running broker.")
@@ -49,7 +51,9 @@ final class RingHistoryCommand implements Callable<Integer> {
             console.print(Json.pretty(history));
             return ExitCodes.OK;
         }
-        console.print("time                  epoch  buckets   moved  by          changes\n");
+        int width =
+                history.valueStream().mapToInt(entry -> user(entry).length()).reduce(MIN_USER_WIDTH, Math::max);
+        console.print("time                  epoch  buckets   moved  " + padded("by", width) + "  changes\n");
         for (JsonNode entry : history) {
             List<String> changes = new ArrayList<>();
             for (JsonNode change : entry.path("changes")) {
@@ -59,12 +63,12 @@ final class RingHistoryCommand implements Callable<Integer> {
             }
             console.print(String.format(
                     Locale.ROOT,
-                    "%s  %6d  %7d  %5.1f%%  %-10s  %s%n",
+                    "%s  %6d  %7d  %5.1f%%  %s  %s%n",
                     time(entry),
                     entry.path("epoch").asLong(),
                     entry.path("bucket_count").asInt(),
                     100 * entry.path("moved").asDouble(),
-                    RingReport.printable(entry.path("user").asText()),
+                    padded(user(entry), width),
                     RingReport.printable(String.join(", ", changes))));
             JsonNode lost = entry.path("lost_order");
             if (lost.isObject()) {
@@ -72,6 +76,14 @@ final class RingHistoryCommand implements Callable<Integer> {
             }
         }
         return ExitCodes.OK;
+    }
+
+    private static String user(JsonNode entry) {
+        return RingReport.printable(entry.path("user").asText());
+    }
+
+    private static String padded(String text, int width) {
+        return text + " ".repeat(width - text.length());
     }
 
     /** Formats an event's {@code at} field as local time. */
