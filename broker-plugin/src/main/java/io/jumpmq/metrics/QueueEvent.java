@@ -94,13 +94,16 @@ public sealed interface QueueEvent {
     record Retiring(String exchange, long messages) implements QueueEvent {}
 
     /** A retirement has moved no message for ten seconds. */
-    record RetirementStalled(String exchange, String obstacle) implements QueueEvent {}
+    record RetirementStalled(String exchange, String obstacle, boolean defersBind) implements QueueEvent {}
+
+    /** A client has bound a retiring queue to its ring. The bind takes effect when the retirement ends. */
+    record BindDeferred(String exchange) implements QueueEvent {}
 
     /**
      * A retirement has finished or was interrupted. This leader has moved {@code moved} messages, and {@code left}
      * remain.
      */
-    record RetirementEnded(String exchange, long moved, long left) implements QueueEvent {}
+    record RetirementEnded(String exchange, long moved, long left, boolean wasInterrupted) implements QueueEvent {}
 
     /** No replica can read a state record, so the queue starts without it. */
     record StateLost(long position) implements QueueEvent {}

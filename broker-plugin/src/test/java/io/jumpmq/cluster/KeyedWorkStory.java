@@ -8,6 +8,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.Move;
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.Retirement;
@@ -87,11 +88,17 @@ final class KeyedWorkStory extends Story {
     /** The queue whose consumers process nothing. */
     private String slowQueue = "";
 
+    /** Whether the ring has {@code retire-after}, and a deployment leaves its queue without consumers until the next. */
+    private final boolean retiresAbandonedQueues;
+
+    private String abandonedQueue = "";
+
     private ClusteredNode drained;
     private int connections;
 
     KeyedWorkStory(long seed) {
         super(seed);
+        retiresAbandonedQueues = seed % 4 == 0;
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
         jobs = new WorkLedger(counts, cluster::trace);
     }
@@ -110,6 +117,14 @@ final class KeyedWorkStory extends Story {
         }
         heal();
         slowQueue = "";
+        abandonedQueue = "";
+        if (retiresAbandonedQueues) {
+            await("all nodes have started", () -> serving().count() == 3);
+            insist(cluster.nodes().get(0), retireAfter(0));
+            counts.add(
+                    "automatic retirements",
+                    automaticRetirements(cluster.nodes().get(0)));
+        }
         if (hasFailures && oneIn(2)) {
             loseNode(pick(cluster.nodes()));
         }
@@ -123,6 +138,7 @@ final class KeyedWorkStory extends Story {
                 running().anyMatch(node -> node.broker().vhost().ringWaits().hasLostOrders());
         if (keepsOrder && !reportsLostOrder) {
             running().forEach(node -> counts.add("retired messages in order", retiredMessages(node)));
+            counts.add("binds during a retirement in order", counts.of("binds during a retirement"));
             jobs.checkOrder();
         }
     }
@@ -136,7 +152,23 @@ final class KeyedWorkStory extends Story {
         cluster.command(first, RingCommands.declareQueue(first.broker(), WorkLedger.DEAD_LETTERS, quorum));
         QUEUES.forEach(this::declareQueue);
         cluster.command(first, RingCommands.setWeights(QUEUES, queue -> 1));
+        if (retiresAbandonedQueues) {
+            cluster.command(first, retireAfter(500));
+            abandonedQueue = pick(QUEUES);
+        }
         cluster.run(500);
+    }
+
+    private static Command retireAfter(int millis) {
+        Map<String, Object> definition = Map.of("retire-after", millis);
+        return new Command.SetPolicy(
+                VHOST, Policy.of("retire", RingClient.RING, Policy.Target.EXCHANGES, 0, definition, false));
+    }
+
+    private static long automaticRetirements(ClusteredNode node) {
+        return Rings.require(node.broker().vhost(), RingClient.RING).history().stream()
+                .filter(entry -> entry.user().equals("x-retire-after"))
+                .count();
     }
 
     private void declareQueue(String name) {
@@ -155,6 +187,7 @@ final class KeyedWorkStory extends Story {
             fail(node, other);
         } else {
             operate(node, other, pick(QUEUES));
+            bindAgain(node);
         }
     }
 
@@ -259,6 +292,7 @@ final class KeyedWorkStory extends Story {
             List<String> left = new ArrayList<>(QUEUES);
             left.removeAll(stranded);
             insist(survivor, RingCommands.setWeights(left, queue -> 1));
+            stranded.forEach(name -> insist(survivor, RingCommands.unbind(survivor.broker(), name)));
             stranded.forEach(name -> insist(survivor, RingCommands.setWeights(List.of(name), queue -> 0)));
             for (Retirement retirement : survivor.broker().vhost().retirements().of(RingClient.RING)) {
                 ask(survivor, new Command.CancelRetirement(VHOST, RingClient.RING, retirement.queue()));
@@ -278,7 +312,7 @@ final class KeyedWorkStory extends Story {
     private void changeRing(ClusteredNode node, String kept) {
         counts.add("ring changes");
         List<String> changed = QUEUES.stream()
-                .filter(queue -> !isRetiring(queue) || oneIn(30)) // Binding a retiring queue gives up order.
+                .filter(queue -> !isRetiring(queue) || oneIn(30)) // A weight interrupts a retirement.
                 .toList();
         if (changed.contains(kept)) {
             counts.add("ring changes during a retirement", changed.size() < QUEUES.size() ? 1 : 0);
@@ -294,6 +328,17 @@ final class KeyedWorkStory extends Story {
         cluster.trace("retire " + queue);
         retiredAtMillis.put(queue, cluster.nowMillis());
         ask(node, RingCommands.retire(queue));
+    }
+
+    /** Binds some retiring queues, as their applications do when they start again. */
+    private void bindAgain(ClusteredNode node) {
+        for (Retirement retirement : node.broker().vhost().retirements().of(RingClient.RING)) {
+            if (oneIn(6)) {
+                counts.add("binds during a retirement");
+                cluster.trace("bind " + retirement.queue() + " again");
+                ask(node, RingCommands.bind(node.broker(), retirement.queue()));
+            }
+        }
     }
 
     /** Whether a queue is retiring, or the command to retire it may still be in flight. */
@@ -467,6 +512,7 @@ final class KeyedWorkStory extends Story {
 
     private void deploy(String queue) {
         counts.add("deployments");
+        abandonedQueue = retiresAbandonedQueues ? queue : "";
         cluster.trace("deploy the consumers of " + queue);
         consumersOf(queue).forEach(WorkClient::leaveInOrder);
     }
@@ -484,7 +530,9 @@ final class KeyedWorkStory extends Story {
         clients.removeIf(client -> !client.isOpen());
         String wanted = oneIn(5) ? WorkLedger.DEAD_LETTERS : pick(QUEUES);
         List<ClusteredNode> nodes = serving().toList();
-        if (!nodes.isEmpty() && consumersOf(wanted).count() < 2) {
+        if (!nodes.isEmpty()
+                && !wanted.equals(abandonedQueue)
+                && consumersOf(wanted).count() < 2) {
             // In a plain queue, only a prefetch of 1 keeps the order through a requeue.
             boolean isPlain = queues.containsKey(wanted) && !queues.get(wanted).isElastic();
             connect(pick(nodes)).consume(wanted, isPlain ? 1 : 5);

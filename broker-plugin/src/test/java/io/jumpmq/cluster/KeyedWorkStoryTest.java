@@ -15,6 +15,8 @@ class KeyedWorkStoryTest {
             "pairs in order",
             "retired messages in order",
             "ring changes during a retirement",
+            "binds during a retirement in order",
+            "automatic retirements",
             "crashes during a retirement",
             "retirements with a dead node",
             "pauses of keys",

@@ -97,6 +97,10 @@ class RetirementTest extends SimulatedRing {
             }
         }
         assertThat(bodies.stream().distinct()).hasSize(published);
+        assertInOrder(bodies);
+    }
+
+    private static void assertInOrder(List<String> bodies) {
         bodies.stream()
                 .distinct()
                 .collect(Collectors.groupingBy(
@@ -248,7 +252,7 @@ class RetirementTest extends SimulatedRing {
     }
 
     @Test
-    void bindingTheQueueAgainEndsItsRetirement() throws IOException {
+    void givingTheQueueAWeightInterruptsItsRetirement() throws IOException {
         start();
         publish(100);
         RingClient consumer = consume("a");
@@ -257,6 +261,7 @@ class RetirementTest extends SimulatedRing {
         consumer.ack();
         consumer.close();
         bind("a");
+        command(RingCommands.setWeights(List.of("a"), queue -> 2));
         run(300);
         assertThat(retirements()).isEmpty();
         assertThat(node.vhost().ringWaits().lostOrders(RING))
@@ -264,6 +269,77 @@ class RetirementTest extends SimulatedRing {
                 .containsExactly(LostOrder.Cause.INTERRUPTED);
         publish(100);
         assertThat(consume("a").held()).hasSize(1);
+        assertThat(Rings.require(node.vhost(), RING).bindingKeys())
+                .containsEntry(node.vhost().queue("a"), "2");
+        assertThat(events(QueueEvent.RetirementEnded.class)).singleElement().matches(ended -> ended.wasInterrupted());
+    }
+
+    /** Retires a until b is full, and then binds it again. */
+    private void bindDuringAStalledMove(boolean isOrdered) throws IOException {
+        start(Map.of("x-ordered", isOrdered), Map.of(), Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
+        publish(100);
+        command(RingCommands.retire("a"));
+        run(3_000);
+        bind("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBindDuringTheMoveTakesEffectAfterItAndKeepsOrder(boolean isOrdered) throws IOException {
+        bindDuringAStalledMove(isOrdered);
+        crash();
+        bind("a");
+        run(11_000);
+        assertThat(members()).containsExactly("b");
+        assertThat(events(QueueEvent.RetirementStalled.class)).singleElement().matches(stalled -> stalled.defersBind());
+
+        List<RingClient> consumers = List.of(consume("a"), consume("b"));
+        List<String> bodies = new ArrayList<>();
+        for (int turn = 0; turn < 800; turn++) {
+            publish(turn > 200 && turn < 700 && turn % 4 == 0 ? 1 : 0);
+            // For a while after the move, only a works, so b still has older messages when a returns.
+            boolean isBStalled = turn < 500 && retirements().stream().noneMatch(Retirement::hasDetour);
+            consumers
+                    .subList(0, isBStalled ? 1 : 2)
+                    .forEach(consumer -> consumer.held().forEach(body -> bodies.add(consumer.ack())));
+        }
+        assertThat(members()).containsExactly("b", "a");
+        assertThat(node.vhost().ringWaits().lostOrders(RING)).isEmpty();
+        assertThat(bodies).hasSizeGreaterThan(150); // The full queue may have refused some publishes.
+        assertInOrder(bodies);
+    }
+
+    @Test
+    void anUnbindWithdrawsADeferredBind() throws IOException {
+        bindDuringAStalledMove(false);
+        command(RingCommands.unbind(node, "a"));
+        connect().consume("b", 0);
+        publishUntilRetired();
+        assertThat(members()).containsExactly("b");
+    }
+
+    @Test
+    void aCancelAppliesADeferredBind() throws IOException {
+        bindDuringAStalledMove(false);
+        command(new Command.CancelRetirement(VHOST, RING, "a"));
+        assertThat(members()).containsExactly("b", "a");
+    }
+
+    @Test
+    void deletingTheQueueDropsItsDeferredBind() throws IOException {
+        bindDuringAStalledMove(false);
+        delete("a");
+        assertThat(retirements()).isEmpty();
+        assertThat(members()).containsExactly("b");
+    }
+
+    @Test
+    void aBindToAnEmptyRingIsNotDeferred() throws IOException {
+        bindDuringAStalledMove(false);
+        delete("b");
+        bind("a");
+        assertThat(retirements()).isEmpty();
+        assertThat(members()).containsExactly("a");
     }
 
     @Test

@@ -47,6 +47,28 @@ final class RingCommands {
         return new Command.SetWeights(VHOST, RING, weights, OptionalLong.empty());
     }
 
+    static Command bind(SimulatedNode node, String queue) {
+        return new Command.Bind(
+                VHOST,
+                RING,
+                DestinationKind.QUEUE,
+                queue,
+                "1",
+                FieldTable.EMPTY,
+                node.broker().operator());
+    }
+
+    static Command unbind(SimulatedNode node, String queue) {
+        return new Command.Unbind(
+                VHOST,
+                RING,
+                DestinationKind.QUEUE,
+                queue,
+                "1",
+                FieldTable.EMPTY,
+                node.broker().operator());
+    }
+
     static Command retire(String... queues) {
         return new Command.RetireQueues(VHOST, RING, List.of(queues), OptionalLong.empty());
     }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.value.FieldTable;
 import java.util.List;
 
 /**
@@ -11,6 +12,7 @@ import java.util.List;
  *     has a higher one
  * @param bucketCount the number of buckets that the ring had before the queue left
  * @param buckets the buckets that the queue owned, ascending; empty if there is no detour
+ * @param binds the binds of the queue to this ring that take effect when the retirement ends, the oldest first
  */
 public record Retirement(
         String exchange,
@@ -19,9 +21,14 @@ public record Retirement(
         long ringEpoch,
         long epoch,
         int bucketCount,
-        List<Integer> buckets) {
+        List<Integer> buckets,
+        List<DeferredBind> binds) {
+    /** The key and the arguments of a binding that does not exist yet. */
+    public record DeferredBind(String key, FieldTable arguments) {}
+
     public Retirement {
         buckets = List.copyOf(buckets);
+        binds = List.copyOf(binds);
     }
 
     public boolean hasDetour() {
@@ -29,10 +36,19 @@ public record Retirement(
     }
 
     Retirement withEpoch(long next) {
-        return new Retirement(exchange, queue, queueId, ringEpoch, next, bucketCount, buckets);
+        return new Retirement(exchange, queue, queueId, ringEpoch, next, bucketCount, buckets, binds);
     }
 
     Retirement withoutDetour() {
-        return new Retirement(exchange, queue, queueId, ringEpoch, epoch, 0, List.of());
+        return new Retirement(exchange, queue, queueId, ringEpoch, epoch, 0, List.of(), binds);
+    }
+
+    Retirement withBinds(List<DeferredBind> next) {
+        return new Retirement(exchange, queue, queueId, ringEpoch, epoch, bucketCount, buckets, next);
+    }
+
+    /** The part that the queue's leader acts on. Clients that bind and unbind must not restart its phases. */
+    public Retirement withoutBinds() {
+        return withBinds(List.of());
     }
 }

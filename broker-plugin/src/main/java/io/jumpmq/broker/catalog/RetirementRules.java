@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.catalog.Retirement.DeferredBind;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.value.AmqpException;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Decides which {@linkplain Retirement retirements} begin, advance and end. Changes nothing. */
 public final class RetirementRules {
@@ -18,6 +20,9 @@ public final class RetirementRules {
 
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has retirements. */
     public static final int VERSION = 6;
+
+    /** The most different binds that may wait for the end of one retirement. */
+    private static final int MAX_DEFERRED_BINDS = 10;
 
     private RetirementRules() {}
 
@@ -63,7 +68,8 @@ public final class RetirementRules {
                             ringEpoch,
                             queue.epoch(),
                             ring.bucketCount(),
-                            buckets)));
+                            buckets,
+                            List.of())));
         }
         if (!weights.isEmpty()) { // Change the ring last, so that a publisher never sees it without the detours.
             changes.add(new Change.WeightsSet(vhost.name(), exchange.name(), weights));
@@ -112,13 +118,65 @@ public final class RetirementRules {
     public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command) {
         Retirement seen = command.retirement();
         QueueRecord queue = vhost.queue(seen.queue());
-        if (queue == null || !seen.equals(vhost.retirements().of(queue))) {
+        Retirement running = queue == null ? null : vhost.retirements().of(queue);
+        if (queue == null || running == null || !seen.equals(running.withoutBinds())) {
             return List.of();
         } else if (command.reopens()) {
-            return List.of(new Change.RetirementSet(vhost.name(), seen.withEpoch(queue.epoch())));
+            return List.of(new Change.RetirementSet(vhost.name(), running.withEpoch(queue.epoch())));
         }
         return List.of(
-                seen.hasDetour() ? new Change.RetirementSet(vhost.name(), seen.withoutDetour()) : end(vhost, seen));
+                running.hasDetour()
+                        ? new Change.RetirementSet(vhost.name(), running.withoutDetour())
+                        : end(vhost, running));
+    }
+
+    /**
+     * Defers the bind of a retiring queue to its own ring until the retirement ends. Applications bind at every start,
+     * and an immediate bind would let the queue's backlog overtake, or fall behind, the part that has already moved. A
+     * bind to an empty ring is not deferred, because the backlog has nowhere to go.
+     *
+     * @param immediate the changes with which the bind would take effect now
+     */
+    public static List<Change> bind(VirtualHost vhost, Command.Bind command, List<Change> immediate) {
+        Retirement running = runningOn(vhost, command.source(), command.kind(), command.destination());
+        if (running == null || Rings.require(vhost, command.source()).state().bucketCount() == 0) {
+            return immediate;
+        }
+        DeferredBind bind = new DeferredBind(command.key(), command.arguments());
+        if (immediate.isEmpty() || running.binds().contains(bind)) {
+            return List.of();
+        } else if (running.binds().size() >= MAX_DEFERRED_BINDS) {
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "cannot bind queue '" + running.queue() + "': " + MAX_DEFERRED_BINDS
+                            + " other binds already wait for the end of its retirement");
+        }
+        List<DeferredBind> binds =
+                Stream.concat(running.binds().stream(), Stream.of(bind)).toList();
+        return List.of(new Change.RetirementSet(vhost.name(), running.withBinds(binds)));
+    }
+
+    /**
+     * Withdraws a deferred bind.
+     *
+     * @param immediate the result if the unbind matches no deferred bind
+     */
+    public static List<Change> unbind(VirtualHost vhost, Command.Unbind command, List<Change> immediate) {
+        Retirement running = runningOn(vhost, command.source(), command.kind(), command.destination());
+        DeferredBind bind = new DeferredBind(command.key(), command.arguments());
+        if (running == null || !running.binds().contains(bind)) {
+            return immediate;
+        }
+        List<DeferredBind> binds =
+                running.binds().stream().filter(one -> !one.equals(bind)).toList();
+        return List.of(new Change.RetirementSet(vhost.name(), running.withBinds(binds)));
+    }
+
+    private static @Nullable Retirement runningOn(
+            VirtualHost vhost, String exchange, DestinationKind kind, String name) {
+        QueueRecord queue = kind == DestinationKind.QUEUE ? vhost.queue(name) : null;
+        Retirement running = queue == null ? null : vhost.retirements().of(queue);
+        return running != null && running.exchange().equals(exchange) ? running : null;
     }
 
     public static List<Change> cancel(VirtualHost vhost, Command.CancelRetirement command) {
@@ -150,9 +208,42 @@ public final class RetirementRules {
                 vhost.retirements().of(deleted.name()).forEach(one -> endings.add(end(vhost, one)));
             }
         }
-        return endings.isEmpty()
+        List<Change> all = endings.isEmpty()
                 ? changes
                 : Stream.concat(endings.stream(), changes.stream()).toList();
+        return withDeferredBinds(catalog, all);
+    }
+
+    /** Returns the changes, followed by the deferred binds of the retirements that they end. */
+    private static List<Change> withDeferredBinds(Catalog catalog, List<Change> changes) {
+        List<Change> all = new ArrayList<>(changes);
+        for (Change change : changes) {
+            if (change instanceof Change.RetirementEnded ended) {
+                VirtualHost vhost = catalog.requireVhost(ended.vhost());
+                Retirement running = runningOn(vhost, ended.exchange(), DestinationKind.QUEUE, ended.queue());
+                if (running != null && changes.stream().noneMatch(other -> supersedesBinds(other, running))) {
+                    running.binds().forEach(bind -> all.add(bindingOf(vhost, running, bind)));
+                }
+            }
+        }
+        return all;
+    }
+
+    /** Whether a change deletes the queue or the ring, or decides the queue's weight itself. */
+    private static boolean supersedesBinds(Change change, Retirement running) {
+        return (change instanceof Change.QueueDeleted queue && queue.name().equals(running.queue()))
+                || (change instanceof Change.ExchangeDeleted exchange
+                        && exchange.name().equals(running.exchange()))
+                || (change instanceof Change.OfRing ofRing && ofRing.exchange().equals(running.exchange()));
+    }
+
+    /** Validates the bind again, because the ring may have grown to its limit since it was accepted. */
+    private static Change bindingOf(VirtualHost vhost, Retirement running, DeferredBind bind) {
+        Command.Weight weight =
+                new Command.Weight(DestinationKind.QUEUE, running.queue(), Integer.parseInt(bind.key()));
+        Rings.requireRoom(Rings.require(vhost, running.exchange()).state(), Rings.wanted(vhost, List.of(weight)));
+        return new Change.BindingAdded(
+                vhost.name(), running.exchange(), DestinationKind.QUEUE, running.queue(), bind.key(), bind.arguments());
     }
 
     private static void ofQueue(VirtualHost vhost, String name, Set<Change> endings) {

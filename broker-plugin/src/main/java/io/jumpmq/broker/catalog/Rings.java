@@ -175,7 +175,7 @@ public final class Rings {
     }
 
     /** Checks the ring's size before it is planned, since planning an oversized ring would take much memory. */
-    private static void requireRoom(RingState<RingMember> ring, Map<Destination, Integer> wanted) {
+    static void requireRoom(RingState<RingMember> ring, Map<Destination, Integer> wanted) {
         Map<RingMember, Integer> weights = ring.weights();
         long buckets = ring.bucketCount();
         for (Map.Entry<Destination, Integer> one : wanted.entrySet()) {

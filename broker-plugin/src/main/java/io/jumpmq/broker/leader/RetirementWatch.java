@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Retirement;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
@@ -83,6 +84,10 @@ final class RetirementWatch {
     private long movedSinceLastPoll;
     private long progressMillis;
     private boolean hasWarned;
+    private boolean defersBind;
+
+    /** Why the catalog refused the last command; null if it did not. */
+    private @Nullable String refusal;
 
     /** Publishers get credit only while the backlog is at most this, minus half the number of moved messages. */
     private long allowance;
@@ -150,10 +155,12 @@ final class RetirementWatch {
      */
     void poll() {
         timer.cancel();
-        Retirement current = vhost.retirements().of(queue);
+        Retirement stored = vhost.retirements().of(queue);
+        Retirement current = stored == null ? null : stored.withoutBinds();
         if (!Objects.equals(current, retirement) || (current != null && phaseOf(current) != phase)) {
             enter(current);
         }
+        noteBinds(stored);
         if (move != null && move.hasEnded()) {
             move = null;
         }
@@ -172,6 +179,15 @@ final class RetirementWatch {
         }
     }
 
+    /** Reports a newly deferred bind. If the move is stalled, it warns again, because an application now waits too. */
+    private void noteBinds(@Nullable Retirement stored) {
+        if (stored != null && !stored.binds().isEmpty() && !defersBind) {
+            report(new QueueEvent.BindDeferred(stored.exchange()));
+            hasWarned = false;
+        }
+        defersBind = stored != null && !stored.binds().isEmpty();
+    }
+
     private Phase phaseOf(Retirement current) {
         if (!current.hasDetour()) {
             return Phase.FINISHING;
@@ -186,7 +202,8 @@ final class RetirementWatch {
                 && last.exchange().equals(next.exchange())
                 && last.ringEpoch() == next.ringEpoch();
         if (last != null && !isSame) {
-            report(new QueueEvent.RetirementEnded(last.exchange(), move == null ? 0 : move.moved(), left()));
+            report(new QueueEvent.RetirementEnded(
+                    last.exchange(), move == null ? 0 : move.moved(), left(), last.hasDetour()));
             progress = null;
             stop();
         }
@@ -196,6 +213,7 @@ final class RetirementWatch {
         }
         retirement = next;
         lastAccepted = null;
+        refusal = null;
         phase = next == null ? Phase.MOVING : phaseOf(next);
         phaseMillis = loop.nowMillis();
         mark = NO_MARK;
@@ -234,7 +252,7 @@ final class RetirementWatch {
         long stalledMillis = loop.nowMillis() - progressMillis;
         movedSinceLastPoll = moved - movedAtPoll;
         movedAtPoll = moved;
-        if (movedSinceLastPoll > 0 || (left() == 0 && !awaitsEarlierChange())) {
+        if (movedSinceLastPoll > 0 || (left() == 0 && !awaitsEarlierChange() && refusal == null)) {
             progressMillis = loop.nowMillis();
             stalledMillis = 0;
             hasWarned = false;
@@ -245,7 +263,7 @@ final class RetirementWatch {
         }
         if (obstacle != null && stalledMillis >= WARNING_MILLIS && !hasWarned) {
             hasWarned = true;
-            report(new QueueEvent.RetirementStalled(current.exchange(), obstacle));
+            report(new QueueEvent.RetirementStalled(current.exchange(), obstacle, defersBind));
         }
         progress = new RetirementProgress(moved, left(), obstacle);
     }
@@ -254,6 +272,8 @@ final class RetirementWatch {
         String ofMove = move == null ? null : move.obstacle();
         if (ofMove != null) {
             return ofMove;
+        } else if (refusal != null) {
+            return "its next step was refused: " + refusal;
         } else if (move == null || awaitsEarlierChange()) {
             return "an earlier change of the ordered ring has not finished";
         } else if (hasParkedMessages()) {
@@ -323,6 +343,9 @@ final class RetirementWatch {
         isProposing = true;
         context.commands().submit(loop, command, "", false, outcome -> {
             isProposing = false;
+            refusal = outcome instanceof CatalogLog.Outcome.Refused refused
+                    ? refused.reason().getMessage()
+                    : null;
             lastAccepted = outcome.changes().isEmpty() ? null : command;
             retryMillis = outcome.changes().isEmpty() ? loop.nowMillis() + SETTLE_MILLIS : 0;
             leader.mailbox().run(this::poll);

@@ -96,10 +96,27 @@ public final class QueueEventLog {
                     retiring.messages());
         } else if (event instanceof QueueEvent.RetirementStalled stalled) {
             SERVER.warn(
-                    "{}: its retirement from exchange '{}' waits because {}",
+                    "{}: its retirement from exchange '{}' waits because {}{}",
                     queue,
                     stalled.exchange(),
-                    stalled.obstacle());
+                    stalled.obstacle(),
+                    stalled.defersBind()
+                            ? ". Its bind and its consumers wait too; 'jumpmq ring drain --cancel' returns it to the ring"
+                                    + " now, but gives up the order of its keys"
+                            : "");
+        } else if (event instanceof QueueEvent.BindDeferred deferred) {
+            SERVER.info(
+                    "{} was bound to exchange '{}' while it retires; it returns to the ring when its messages have moved",
+                    queue,
+                    deferred.exchange());
+        } else if (event instanceof QueueEvent.RetirementEnded ended && ended.wasInterrupted()) {
+            SERVER.warn(
+                    "{}: its retirement from exchange '{}' was interrupted, so its keys may be processed out of order;"
+                            + " this node moved {} messages, and {} are left",
+                    queue,
+                    ended.exchange(),
+                    ended.moved(),
+                    ended.left());
         } else if (event instanceof QueueEvent.RetirementEnded ended) {
             SERVER.info(
                     "{}: its retirement from exchange '{}' has ended; this node moved {} messages, and {} are left",

@@ -100,6 +100,7 @@ final class RetirementResources {
         map.put("queue", retirement.queue());
         map.put("epoch", retirement.ringEpoch());
         map.put("detour", retirement.hasDetour());
+        map.put("bind_deferred", !retirement.binds().isEmpty());
         map.putAll(
                 reported == null ? counts(null, null, "the queue's leader has not reported") : Listing.map(reported));
         return map;

@@ -31,7 +31,7 @@ async function retire(view, ring, queue) {
 async function cancel(view, ring, queue) {
     const sure = await confirm({
         title: `Stop retiring ${queue}?`,
-        told: [h("p", null, "It stays off the ring, and newer messages of its keys overtake those that it still has.")],
+        told: [h("p", null, "Its keys may be processed out of order. It stays off the ring, unless it was bound again.")],
         button: "Stop",
     });
     if (sure) {
@@ -57,7 +57,8 @@ export function retirementsCard(view, ring) {
         if (row.isBound) {
             return "no consumers";
         }
-        return row.obstacle === null ? badge("moving", "change") : [badge("waiting", "bad"), " ", row.obstacle];
+        const move = row.obstacle === null ? [badge("moving", "change")] : [badge("waiting", "bad"), " ", row.obstacle];
+        return row.bind_deferred ? [...move, " (bound again; returns afterwards)"] : move;
     };
     const columns = [
         { title: "Queue", cell: row => h("a", { href: href("queues", ring.vhost, row.queue) }, row.queue) },

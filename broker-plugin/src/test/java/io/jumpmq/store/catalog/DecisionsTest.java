@@ -680,7 +680,7 @@ class DecisionsTest {
         }
 
         private Command ofRetirements() {
-            Retirement retirement = new Retirement(exchange(), queue(), 1, 1, 0, 2, List.of(1));
+            Retirement retirement = new Retirement(exchange(), queue(), 1, 1, 0, 2, List.of(1), List.of());
             return switch (random.nextInt(6)) {
                 case 0 -> new Command.CancelRetirement(vhost(), exchange(), queue());
                 case 1 -> new Command.AdvanceRetirement(vhost(), retirement, random.nextBoolean());

@@ -155,12 +155,12 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> bind(Command.Bind command) {
-        return topology.bind(vhost(command), command);
+        return RetirementRules.bind(vhost(command), command, topology.bind(vhost(command), command));
     }
 
     @Override
     public List<Change> unbind(Command.Unbind command) {
-        return topology.unbind(vhost(command), command);
+        return RetirementRules.unbind(vhost(command), command, topology.unbind(vhost(command), command));
     }
 
     @Override

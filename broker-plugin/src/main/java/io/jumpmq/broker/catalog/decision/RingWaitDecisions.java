@@ -47,6 +47,12 @@ final class RingWaitDecisions {
     /** The ids of retiring queues. No queue waits for them, because their detours keep their keys in order. */
     private final Set<Long> retiring = new HashSet<>();
 
+    /**
+     * The retirements that end. If their queues return at once, they wait on any ring, because their backlog has just
+     * moved to the queues from which they take their keys back.
+     */
+    private final Set<Change> retired = new HashSet<>();
+
     private final Set<Change> ended = new HashSet<>();
 
     /** By queue id, the epoch up to which all of its waits end. */
@@ -77,6 +83,8 @@ final class RingWaitDecisions {
                 in.apply(queue.vhost()).delete(queue.name());
             } else if (change instanceof Change.RetirementSet set) {
                 in.apply(set.vhost()).retiring.add(set.retirement().queueId());
+            } else if (change instanceof Change.RetirementEnded end) {
+                in.apply(end.vhost()).retired.add(end);
             } else if (change instanceof Change.WaitEnded ringWait) {
                 in.apply(ringWait.vhost()).ended.add(ringWait);
             } else if (change instanceof Change.WaitsEnded all) {
@@ -102,7 +110,9 @@ final class RingWaitDecisions {
 
     private void draft(Change.OfRing change) {
         ExchangeRecord exchange = vhost.exchange(change.exchange());
-        if (exchange != null && exchange.ordering() != null) {
+        boolean isReturn = change instanceof Change.BindingAdded added
+                && retired.contains(new Change.RetirementEnded(added.vhost(), added.source(), added.destination()));
+        if (exchange != null && (exchange.ordering() != null || isReturn)) {
             rings.computeIfAbsent(exchange.name(), name -> new RingDraft(vhost, name))
                     .apply(change);
         }
