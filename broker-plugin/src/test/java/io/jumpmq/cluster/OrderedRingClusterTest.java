@@ -77,6 +77,33 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     @Test
+    void aConsumersCopyThatIsReroutedToADeduplicatingQueueIsNotDiscarded() throws IOException {
+        start("classic");
+        Map<String, Object> window = Map.of("deduplication-window", 600_000);
+        cluster.command(
+                stable, new Command.SetPolicy(VHOST, Policy.of("p", "^b$", Policy.Target.QUEUES, 0, window, false)));
+        cluster.command(stable, RingCommands.moveTo(QUEUES, "b"));
+        RingClient consumer = connect(third).consume("b", 0);
+        consumer.publishWithId("key", "id");
+        run(2_000);
+        cluster.command(stable, RingCommands.moveTo(QUEUES, "a"));
+        run(500);
+        assertThat(consumer.held()).containsExactly("id");
+
+        faults.cut(stable, third);
+        moveToB();
+        consumer.publishWithId("key", "id");
+        run(200);
+        faults.healNetwork();
+        run(3_000);
+
+        assertThat(consumer.confirmed).hasSize(2);
+        consumer.ack();
+        run(3_000);
+        assertThat(consumer.held()).containsExactly("id");
+    }
+
+    @Test
     void aRefusedPublishIsReroutedAfterAFailoverAlthoughALaterOneWasAccepted() throws IOException {
         start("quorum");
         RingClient consumer = connect(stable).consume("b", 0);

@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.FieldTable;
 import java.math.BigInteger;
@@ -53,6 +54,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             queue.place(placement);
         }
         queue.attach(observer.queueDeclared(queue));
+        vhost.countIdSource(queue.settings(), 1);
         vhost.queues.put(declared.name(), queue);
         catalog.declared(queue);
         String delayed = queue.delayedExchange();
@@ -186,6 +188,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         QueueRecord queue = vhost(deleted.vhost(), deleted).queues.remove(deleted.name());
         if (queue != null) {
             catalog.deleted(queue);
+            vhost(deleted.vhost(), deleted).countIdSource(queue.settings(), -1);
             vhost(deleted.vhost(), deleted).ringWaits().deleted(queue);
             queue.delete();
             observer.queueDeleted(queue);
@@ -451,7 +454,10 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             exchange.adopt(EffectivePolicy.of(vhost.policies(), exchange.declared()));
         }
         for (QueueRecord queue : vhost.queues.values()) {
+            QueueSettings before = queue.settings();
             if (catalog.adopt(queue, EffectivePolicy.of(vhost.policies(), queue.declared()))) {
+                vhost.countIdSource(queue.settings(), 1);
+                vhost.countIdSource(before, -1);
                 observer.queueSettingsChanged(queue);
             }
         }

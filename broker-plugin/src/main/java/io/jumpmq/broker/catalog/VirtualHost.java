@@ -5,6 +5,8 @@ import io.jumpmq.broker.exchange.Gone;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.settings.IdSource;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.DestinationNames;
 import io.jumpmq.ring.DestinationCodec;
@@ -15,6 +17,7 @@ import io.jumpmq.value.ReplyCode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +47,8 @@ public final class VirtualHost {
     private final Map<String, Policy> policies = new ConcurrentSkipListMap<>();
     private final Map<String, Policy> operatorPolicies = new ConcurrentSkipListMap<>();
     private final Map<String, Shovel> shovels = new ConcurrentSkipListMap<>();
+    private final Map<IdSource, Integer> queuesByIdSource = new ConcurrentHashMap<>();
+    private final Set<IdSource> idSources = Collections.unmodifiableSet(queuesByIdSource.keySet());
     final Map<String, ExchangeRecord> exchanges = new ConcurrentHashMap<>();
     public final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
 
@@ -96,6 +101,21 @@ public final class VirtualHost {
     /** The name of the node that traces this virtual host. */
     public String tracedBy() {
         return tracedBy;
+    }
+
+    /** The id sources of all its queues that deduplicate. */
+    public Set<IdSource> idSources() {
+        return idSources;
+    }
+
+    /** Records that a queue has taken (1) or dropped (-1) these settings. */
+    void countIdSource(QueueSettings settings, int change) {
+        if (settings.deduplication().isEnabled()) {
+            queuesByIdSource.merge(
+                    settings.deduplication().ids(),
+                    change,
+                    (before, added) -> before + added == 0 ? null : before + added);
+        }
     }
 
     /** The unfinished ring waits of its ordered rings. */

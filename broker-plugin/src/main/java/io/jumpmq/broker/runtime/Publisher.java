@@ -152,7 +152,8 @@ public final class Publisher {
 
     /**
      * The id sources of the deduplication windows that a message will meet: those of these queues and, for a delayed
-     * exchange, those of the queues that it reaches after its delay.
+     * exchange, those of the queues that it reaches after its delay. If it meets none, but a fence may still reroute it,
+     * they are those of all queues in the virtual host.
      */
     public Set<IdSource> idSources(Message message, QueuePort[] queues) {
         Set<IdSource> sources = Set.of();
@@ -173,7 +174,7 @@ public final class Publisher {
                 }
             }
         }
-        return sources;
+        return sources.isEmpty() && fences != null ? vhost.idSources() : sources;
     }
 
     /** Counts a message that was routed to at least one queue. */
