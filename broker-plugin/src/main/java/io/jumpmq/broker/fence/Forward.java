@@ -11,7 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 
-/** One message in a fence, until each of its queues has given a final answer. It may take several attempts. */
+/**
+ * One published message in a {@link RouteFence}, until each of its queues has given a final answer. It may be routed
+ * and sent several times.
+ */
 final class Forward implements Publication.Settlement {
     private static final Publication[] NOT_SENT = {};
 
@@ -24,7 +27,7 @@ final class Forward implements Publication.Settlement {
     /** The targets that have given their final answer in an earlier attempt, and must not get the message again. */
     private List<Target> answered = List.of();
 
-    // The targets of the current attempt, and what each was sent.
+    // The target queues of the current attempt, and the publication that was sent to each.
     private Target[] targets = Route.NO_TARGETS;
     private Publication[] sent = NOT_SENT;
 
@@ -129,7 +132,10 @@ final class Forward implements Publication.Settlement {
         worst = outcome.compareTo(worst) > 0 ? outcome : worst;
     }
 
-    /** Answers the publisher. A message that has lost all its queues is not confirmed. */
+    /**
+     * Answers the publisher. A message that once had queues, but became unroutable when it was routed again, is not
+     * confirmed.
+     */
     void finish() {
         boolean hasLostItsQueues = worst == PublishOutcome.UNROUTABLE && (sent.length > 0 || publication.hasQueues());
         publication.settle(hasLostItsQueues ? PublishOutcome.DELETED : worst, isInSomeQueue);

@@ -7,8 +7,8 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.RouteVersion;
 
 /**
- * The route source of a node: its own catalog. A node receives every change without asking, so it catches up just by
- * waiting.
+ * The {@link RouteSource} of a node, as opposed to a router: its own catalog. A node receives every change without
+ * asking, so it catches up just by waiting.
  */
 public record NodeRoutes(CatalogActor commands) implements RouteSource {
     /** Equal to the time that publishes wait for a failover. */

@@ -7,10 +7,10 @@ import io.jumpmq.broker.queue.port.RouteVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues of one message.
+ * The queues to which one message is routed.
  *
  * @param version the {@link Catalog#routingVersion} before the message was routed
- * @param isOrdered whether it passed an ordered ring
+ * @param isOrdered whether the message passed an ordered ring
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Route(long version, boolean isOrdered, Target[] targets) {
@@ -21,7 +21,9 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
      * @param epoch see {@link RouteVersion#epoch}
      */
     public record Target(QueuePort queue, @Nullable String ring, long epoch) {
-        /** Whether a message that went to this target would be a duplicate at the other. */
+        /**
+         * Whether a message that went to this target must not also go to the other, because it would be a duplicate.
+         */
         boolean covers(Target other) {
             return queue == other.queue || (ring != null && ring.equals(other.ring));
         }

@@ -14,15 +14,17 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
- * Keeps the messages of one publisher to one exchange in order, and routes those again whose route was outdated.
+ * Keeps the messages of one publisher to one exchange in order, and routes a message again if its route was outdated.
  *
- * <p>A message is sent at once, with a {@link RouteVersion}. Its queue refuses it as {@link PublishOutcome#STALE} if the
- * route is outdated. The fence then holds it, and <i>catches up</i> with the catalog. New messages are held too while
- * they could overtake an earlier one of their key: after a refusal, and when a change gives a message in flight another
- * route, since its refusal may be on the way.
+ * <p>A message is sent at once, with a {@link RouteVersion}. Its queue refuses it as {@link PublishOutcome#STALE} if
+ * the route is outdated. The fence then holds the message, and waits until the local copy of the catalog is up to date
+ * (a <i>catch-up</i>). New messages are held too while they could overtake an earlier one of their key. That is so
+ * after a refusal. It is also so when a catalog change gives a message in flight another route, because that message
+ * may still be refused.
  *
- * <p>A route is <i>current</i> if it is no older than its message: always on a node, and on a router after a catch-up.
- * Only an ordered ring refuses a current route. A message whose route no node would check waits until it is current.
+ * <p>A route is <i>current</i> if it comes from a catalog that was up to date when the message arrived: always on a
+ * node, and on a router after a catch-up. Only an ordered ring refuses a current route. An unroutable message reaches
+ * no node that could check its route, so it waits until the route is current.
  */
 public final class RouteFence {
     private static final long POLL_MILLIS = 1;
@@ -30,7 +32,10 @@ public final class RouteFence {
     private enum State {
         /** New messages are sent, as long as the routes have not changed. */
         OPEN,
-        /** The routes have changed, and the messages in flight have yet to be compared with them. */
+        /**
+         * The routes have changed, and it has not yet been checked whether a message in flight would now be routed
+         * differently.
+         */
         CHANGED,
         /** Nothing is sent until all messages in flight are answered. */
         FLUSHING,
@@ -58,7 +63,10 @@ public final class RouteFence {
     private boolean isCatchingUp;
     private boolean isPolling;
 
-    /** The messages below this number arrived before the last catch-up began. */
+    /**
+     * The messages below this sequence number arrived before the last completed catch-up began, so their routes are
+     * current.
+     */
     private long caughtUpBelow;
 
     /** Whether a queue has refused a route, and no catch-up that began after that refusal has finished yet. */
@@ -114,7 +122,7 @@ public final class RouteFence {
         }
     }
 
-    /** All queues have given their final answer. */
+    /** Called when all queues of a message have given their final answer. */
     void answered(Forward forward) {
         unanswered.take(forward.number);
         if (state != State.OPEN) {
@@ -123,7 +131,7 @@ public final class RouteFence {
         forward.finish();
     }
 
-    /** One queue has refused a message. */
+    /** Called when a queue has refused a message because of its outdated route. */
     void refusalArrived() {
         if (state != State.REFUSED) {
             state = State.REFUSED;
@@ -134,7 +142,7 @@ public final class RouteFence {
         }
     }
 
-    /** All queues have answered, and some have refused the message. */
+    /** Called when all queues of a message have answered, and some have refused its route. */
     void refused(Forward forward) {
         hold(forward);
         advance();

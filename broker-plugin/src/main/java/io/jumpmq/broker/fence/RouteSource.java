@@ -3,7 +3,7 @@ package io.jumpmq.broker.fence;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 
-/** The catalog by which this process routes. Any thread. */
+/** The copy of the catalog by which this node or router routes messages. Any thread may use it. */
 public interface RouteSource {
     /** The {@link #version} while a change is partly applied. */
     long CHANGING = -1;
@@ -26,13 +26,13 @@ public interface RouteSource {
      */
     long index();
 
-    /** A new {@code RouteVersion.round}. */
+    /** Returns a new id for a series of publishes that must stay in order; see {@code RouteVersion.round}. */
     long nextRound();
 
     /**
-     * Brings the catalog up to date. The loop receives false if this process is cut off from its cluster.
+     * Brings the catalog up to date. {@code done} receives false if this process is cut off from its cluster.
      *
-     * @param outdated the version that has proved insufficient
+     * @param outdated the version by which a route was refused, or could not be found
      */
     void catchUp(Loop from, long outdated, Receiver<Boolean> done);
 }

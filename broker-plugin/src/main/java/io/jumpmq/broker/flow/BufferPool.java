@@ -6,17 +6,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory for all connections' buffers in one direction. A connection asks before its buffers grow, and waits if it
- * is refused.
+ * The memory for all connections' input buffers, or for all their output buffers. A connection asks before its buffers
+ * grow, and waits if it is refused.
  *
  * <ul>
  * <li>While the shared memory lasts, all connections proceed at once.
- * <li>After that, connections wait in FIFO order. The first of them, called the leader here, may exceed the shared
- *     memory until its message is complete, so connections with partial messages cannot deadlock.
+ * <li>After that, connections wait in FIFO order. The first of them, called the <i>leader</i> here (unrelated to a
+ *     queue's leader), may exceed the shared memory until its message is complete, so connections with partial messages
+ *     cannot deadlock.
  * <li>Small buffers have a reserve above the shared memory, so large messages do not delay small ones.
  * <li>While connections wait, one that holds memory without making progress has {@linkplain Account#stalls stalled}.
- * <li>Buffers can also grow without permission, for example by the read that precedes a refusal. That has a {@linkplain
- *     Account#isBeyondLimit hard limit}.
+ * <li>Buffers can also grow without permission, for example by a socket read just before a refusal. That growth has a
+ *     {@linkplain Account#isBeyondLimit hard limit}.
  * </ul>
  */
 public final class BufferPool {
@@ -32,12 +33,15 @@ public final class BufferPool {
     /** Buffers up to this size may use the reserve. */
     private static final long SMALL_BYTES = 256 << 10;
 
-    /** The rules that differ between the directions, and the pool's link to the node's budget. Any thread. */
+    /**
+     * The rules that differ between the input and the output pool, and the pool's connection to the node's memory
+     * budget. Any thread may call it.
+     */
     interface Owner {
         /** Whether the shared memory has room for {@code more}. Of the {@code usedBytes}, the asking connection holds {@code ownBytes}. */
         boolean hasRoom(long usedBytes, long ownBytes, long more);
 
-        /** Whether a new leader may start to exceed the shared memory. */
+        /** Whether the first waiting connection may start to exceed the shared memory. */
         boolean admitsLeader();
 
         /** The most that one message may take. */
@@ -60,7 +64,9 @@ public final class BufferPool {
     private volatile @Nullable Account leader;
     private volatile boolean hasWaiters;
 
-    /** Creates a pool. The leader's memory counts towards neither limit. */
+    /**
+     * Creates a pool. The leader's memory counts towards neither {@code smallLimitBytes} nor {@code hardLimitBytes}.
+     */
     BufferPool(Owner owner, long smallLimitBytes, long hardLimitBytes, int stallSeconds, Signal releases) {
         this.owner = owner;
         this.smallLimitBytes = smallLimitBytes;
@@ -212,7 +218,8 @@ public final class BufferPool {
             if (!exceedsGrant() || heldBytes.get() <= hardLimitBytes) {
                 return false;
             }
-            // A consumer may rightly hold two messages: one that it is reading, and the next.
+            // A consumer's output may legitimately hold two messages: the one that it is reading, and the next. So the
+            // limit is three.
             return bytes > 3 * owner.maxBytes() || (!isLeading && usedByOthers() > hardLimitBytes);
         }
 

@@ -7,17 +7,17 @@ import java.util.concurrent.atomic.AtomicLong;
  * deliveries never keep a connection from being read. All sizes follow from one {@linkplain #limitBytes base limit}:
  *
  * <ul>
- * <li>Input is partial frames, partial messages and open transactions. It shares 9/4 of the limit while the node is
- *     below its watermark, and 3/8 of the limit otherwise. Above 3/8, a connection must leave as much free as it takes,
- *     up to a quarter of the limit. So large uploads, however slow, leave room for smaller ones.
- * <li>Unwritten output shares the limit.
- * <li>Complete messages that wait for an alarm to end (<i>parked</i> messages) may take half of the limit, and those of
- *     closed connections another half.
+ * <li>Input is partial frames, partial messages and open transactions. All connections share 9/4 of the limit for it
+ *     while the node is below its watermark, and 3/8 of the limit otherwise. Above 3/8, a connection must leave as much
+ *     free as it takes, up to a quarter of the limit. So large uploads, however slow, leave room for smaller ones.
+ * <li>All connections share the limit once more for output that is not yet written.
+ * <li>Complete messages that wait for an alarm to end (<i>parked</i> messages, unrelated to parked keys) may take half
+ *     of the limit, and those of closed connections another half.
  * </ul>
  *
  * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of the part that deduplication
- * ids do not use. So buffers alone cannot keep the memory alarm on, which would prevent open transactions from ever
- * being committed.
+ * ids do not use. Otherwise buffers alone could keep the memory alarm on, and open transactions could then never be
+ * committed.
  */
 public final class ConnectionMemory {
     private static final int INPUT_STALL_SECONDS = 10;
@@ -91,7 +91,7 @@ public final class ConnectionMemory {
             if (change != 0) {
                 all.add(change);
             }
-        } while (bytes != bytesToCount()); // This thread may have overwritten a newer value.
+        } while (bytes != bytesToCount()); // Repeat if another thread changed it meanwhile.
     }
 
     private long bytesToCount() {
@@ -173,8 +173,8 @@ public final class ConnectionMemory {
                 return true;
             }
             long headroom = Math.min(ownBytes + more, limitBytes / 4);
-            // Leave the headroom twice below the watermark, because the pool's leader also counts towards it and grows
-            // without asking.
+            // Twice the headroom must stay free below the watermark, because the first waiting connection may exceed
+            // the pool without asking, and its memory counts towards the watermark too.
             return after + headroom <= limitBytes / 4 * 9 && isBelowWatermark(more + 2 * headroom);
         }
 

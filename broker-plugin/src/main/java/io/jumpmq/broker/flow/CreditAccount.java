@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * One publisher's use of its loop's {@link Credits}. The publisher must stop while its overdraft exceeds a limit. That
- * limit lets a light publisher continue when heavy ones have used up a queue's window. Belongs to the loop.
+ * One publisher's use of its loop's {@link Credits}. What it sends beyond a queue's credit is its <i>overdraft</i>, and
+ * it must stop while that exceeds a limit. The limit lets a light publisher continue when heavy ones have used up a
+ * queue's credit. Use it only on that loop.
  */
 public final class CreditAccount {
     private static final long NOT_WAITING = -1;
@@ -27,7 +28,7 @@ public final class CreditAccount {
         this.onCredit = onCredit;
     }
 
-    /** Spends credit for a message that is sent in the current call. */
+    /** Spends credit for a message. The caller must send the message before it returns to the loop. */
     public void spend(CreditSource source, int bytes) {
         Credit credit = credits.with(source);
         if (!credit.spend(bytes)) {
@@ -62,7 +63,7 @@ public final class CreditAccount {
         return isBlockedExcept(source -> false);
     }
 
-    /** As {@link #isBlocked}, without the overdrafts with some sources. */
+    /** As {@link #isBlocked}, but it ignores what was sent beyond the credit of the exempt queues. */
     public boolean isBlockedExcept(Predicate<CreditSource> isExempt) {
         if (overdrawnBytes <= limitBytes) {
             return false;

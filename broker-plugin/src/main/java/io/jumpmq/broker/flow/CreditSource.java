@@ -13,10 +13,10 @@ public interface CreditSource {
     }
 
     /**
-     * Requests credit for the messages that this loop has sent. The request travels behind them.
+     * Requests credit for the messages that this loop has sent. The request arrives after them.
      *
-     * @param grant runs once on that loop, in a later call: when the receiver has processed those messages and can take
-     *     more, or when they have failed
+     * @param grant runs once on that loop, never within this call: when the receiver has processed those messages and
+     *     can take more, or when they have failed
      */
     void requestCredit(Loop from, Runnable grant);
 }

@@ -27,7 +27,10 @@ public final class Credits {
         this.loop = loop;
     }
 
-    /** Spends credit for a sender that cannot wait. Returns false, and spends none, if the limit is outstanding. */
+    /**
+     * Spends credit for a sender that cannot wait. Returns false, and spends none, if {@code limitBytes} or more were
+     * sent to the queue and not yet granted back.
+     */
     public boolean trySpend(CreditSource source, int bytes, long limitBytes) {
         Credit credit = with(source);
         if (credit.spent - credit.granted >= limitBytes) {
@@ -85,7 +88,7 @@ public final class Credits {
         final CreditSource source;
         long bytes;
 
-        /** The offset of its last byte in all that the loop has sent to the source. */
+        /** The value of {@code Credit.spent} just after these bytes were sent. */
         private long end;
 
         private Overdraft(CreditAccount account, CreditSource source) {
@@ -99,7 +102,7 @@ public final class Credits {
         private final CreditSource source;
         private final ArrayDeque<Overdraft> overdrafts = new ArrayDeque<>(0);
 
-        // Offsets in all that was sent: granted <= requested <= spent.
+        // Running totals of bytes for this queue: granted <= requested <= spent.
         private long granted;
         private long requested;
         private long spent;
@@ -152,8 +155,8 @@ public final class Credits {
         }
 
         /**
-         * Requests credit for the bytes sent so far. Open requests cover at most one window, so delayed grants throttle
-         * many publishers as effectively as one.
+         * Requests credit for the bytes sent so far. Unanswered requests cover at most one window, so a queue that
+         * delays its grants throttles many publishers as effectively as one.
          */
         private void request() {
             isRequestDue = false;

@@ -1,8 +1,9 @@
 package io.jumpmq.broker.flow;
 
 /**
- * The part of a {@link MemoryBudget} that deduplication windows take. Ids cannot be paged out, so they get at most half
- * of it. A queue may use what the others leave, and can always claim an equal share. Any thread.
+ * The part of a {@link MemoryBudget} that deduplication windows take. Ids cannot be paged out, so all queues together
+ * get at most half of the budget. A queue may use what the others leave, and can always claim an equal share. Any
+ * thread may use this class.
  */
 final class IdMemory {
     private long limitBytes;

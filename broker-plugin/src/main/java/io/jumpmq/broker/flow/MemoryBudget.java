@@ -23,12 +23,12 @@ public final class MemoryBudget {
     /** The most that one queue keeps in memory. More makes it no faster, and the collector has to copy it. */
     private static final long QUEUE_BYTES = 32 << 20;
 
-    /** However few loops there are, queues may keep this fraction of the limit in memory. */
+    /** However few loops there are, paging does not start before queues use the limit divided by this. */
     private static final int RESIDENT_DIVISOR = 32;
 
     /**
-     * A queue with fewer bytes than this in unsettled deliveries and loads may take more of the limit, so that other
-     * queues' consumers cannot starve its own.
+     * A queue with fewer bytes than this in unsettled deliveries and loads may use a further quarter of the limit, so
+     * that other queues' consumers cannot starve its own.
      */
     private static final long ALLOWANCE_BYTES = 1 << 20;
 
@@ -62,7 +62,7 @@ public final class MemoryBudget {
         this(limitBytes, connectionBytes, 1, onSpent);
     }
 
-    /** Creates a budget without a minimum amount per connection. */
+    /** Creates a budget that guarantees a connection no memory for its largest message. */
     public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
         this(limitBytes, connectionBytes, 0, loops, onSpent);
     }
@@ -70,9 +70,9 @@ public final class MemoryBudget {
     /**
      * Creates a budget. A limit of 0 blocks all publishers.
      *
-     * @param connectionBytes the part of it that connections may hold
+     * @param connectionBytes the base limit of {@link ConnectionMemory}
      * @param messageBytes what one connection may always hold, so that the largest message fits
-     * @param onSpent called by the thread that exceeds the limit
+     * @param onSpent called on the thread whose usage exceeds the limit
      */
     public MemoryBudget(long limitBytes, long connectionBytes, long messageBytes, int loops, Runnable onSpent) {
         requireNotNegative(limitBytes);
@@ -171,8 +171,9 @@ public final class MemoryBudget {
     }
 
     /**
-     * Reserves memory for a load; {@link #add(long, long)} releases it. Any thread. A queue must leave as much of the reserve free as it has
-     * outstanding, up to a third. So consumers that do not acknowledge cannot take all of it.
+     * Reserves memory for loading paged-out messages; {@link #add(long, long)} releases it. Any thread may call it. A
+     * queue must leave as much of the consumers' reserve free as it already holds, up to a third of that reserve. So
+     * consumers that do not acknowledge cannot take all of it.
      *
      * @param outstandingBytes what the queue holds and cannot page out
      * @param waiter if the reservation is refused, called once, on any thread, when it may succeed
@@ -227,7 +228,9 @@ public final class MemoryBudget {
         woken.forEach(Runnable::run);
     }
 
-    /** What deliveries may still take: the reserve, and as much of the first half of the limit as nothing else uses. */
+    /**
+     * What deliveries may still take: the rest of the consumers' reserve, plus half of the limit minus all other usage.
+     */
     private long freeBytes() {
         long unused = Math.max(0, limitBytes / 2 - otherBytes.get());
         return reserveBytes + unused - deliveryBytes.get();
@@ -247,8 +250,8 @@ public final class MemoryBudget {
 
     private long keepBytes(long held, long limit) {
         if (limit == 0) {
-            // A limit of 0 blocks publishers so that queues can be emptied, which would be slow with only one message
-            // in memory at a time.
+            // Operators set a limit of 0 to block publishers while consumers empty the queues. That would be slow with
+            // only one message in memory at a time.
             return SOME_BYTES;
         }
         long atHand = atHandBytes();

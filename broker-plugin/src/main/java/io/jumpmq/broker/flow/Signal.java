@@ -20,7 +20,7 @@ public final class Signal {
         waiters.remove(waiter);
     }
 
-    /** A stopped watch that runs an action on a loop. */
+    /** Creates a {@link Watch} that runs an action on a loop. It is not started yet. */
     public Watch watch(Loop loop, Runnable action) {
         return new Watch(loop, action);
     }
@@ -38,7 +38,10 @@ public final class Signal {
         return all;
     }
 
-    /** Runs an action soon after it starts and after each later change, so its owner misses none. Belongs to a loop. */
+    /**
+     * Runs an action soon after the watch is started, and after each later change, so that no change is missed. Use it
+     * only on its loop.
+     */
     public final class Watch {
         private final Runnable action;
         private final Runnable wake;

@@ -27,8 +27,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source and the target of the {@link Transfer} that empties a retiring queue. It fetches from the queue's core,
- * and publishes each message to the queue to which the ring now routes its key. It runs on the queue's loop.
+ * Moves the messages of a queue that is being drained from a ring (a <i>retiring</i> queue), as the source and the
+ * target of a {@link Transfer}. It fetches each message from the queue, and publishes it to the queue to which the ring
+ * now routes its key. It runs on the queue's loop.
  */
 final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
     private final Catalog catalog;
@@ -100,7 +101,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         return hasEnded;
     }
 
-    /** What keeps the next message from moving; null if this class does not know. */
+    /** Why the next message cannot move; null if this class does not know. */
     @Nullable String obstacle() {
         if (failure != null) {
             return failure;
@@ -120,7 +121,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         return core.unacknowledged() - transfer.held();
     }
 
-    // The source.
+    // Transfer.Source.
 
     /** Offers as many messages as the transfer asks for. To be called after each piece of the queue's work. */
     void fetch() {
@@ -146,7 +147,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     @Override
     public void request() {
         if (!isRequested && !isFetching) {
-            mailbox.send(loop, () -> {}); // Empty work triggers fetch().
+            mailbox.send(loop, () -> {}); // fetch() runs after any work in the mailbox.
         }
         isRequested = true;
     }
@@ -166,7 +167,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         });
     }
 
-    // The target.
+    // Transfer.Target.
 
     @Override
     public Sending send(Delivery delivery, Transfer.Answer answer) {
@@ -175,7 +176,8 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         long hash = ring.hashOf(delivery.message());
         QueueRecord target = retirement == null ? null : targetOf(hash, retirement);
         long epoch = target == null ? 0 : retirements.routeEpoch(target);
-        // Wait during a change of routes: this message could overtake an earlier one that is about to be refused.
+        // Wait while the routes change: an earlier message may be refused for its outdated route, and this one would
+        // overtake it.
         if (catalog.isChanging()
                 || catalog.routingVersion() != version
                 || (unanswered > 0 && version != routingVersion)) {
@@ -230,8 +232,8 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     }
 
     /**
-     * Returns the message as it is sent to the target, with its remaining TTL. It is exempt from deduplication, because
-     * the target may know its id from an earlier retirement of its own, and must not discard the only copy.
+     * Returns the message as it is sent to the target, with its remaining TTL. It is exempt from deduplication: the
+     * target may know its id, if the message came from there in an earlier drain, and must not discard the only copy.
      */
     private Message forTarget(Delivery delivery, QueueRecord target) {
         boolean deduplicates = target.settings().deduplication().isEnabled();
@@ -260,7 +262,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
         pacing.stop();
     }
 
-    // The listener.
+    // Transfer.Listener.
 
     @Override
     public void failed(String reason) {

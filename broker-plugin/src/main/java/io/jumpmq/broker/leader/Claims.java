@@ -13,13 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides which claims to unsettled deliveries in a group of resumptions are granted, and hands their messages to the
- * claiming consumers.
+ * Decides, for a group of resumptions, which consumers keep the unsettled deliveries that they claim, and records those
+ * messages as delivered to them.
  */
 final class Claims {
     /**
-     * Orders competing claims to one message. The later epoch wins. Within an epoch, a claim by a consumer wins against
-     * one without a consumer, whose delivery was settled earlier.
+     * Orders competing claims to one message. The later leader epoch wins. Within an epoch, a claim for a consumer wins
+     * against one without a consumer, because the latter stems from an earlier delivery that the client has already
+     * settled.
      */
     private static final Comparator<Resumption.Claim> STRENGTH = Comparator.comparingLong(Resumption.Claim::epoch)
             .thenComparing(claim -> claim.consumer() != Resumption.Claim.NO_CONSUMER);
@@ -43,7 +44,8 @@ final class Claims {
     }
 
     /**
-     * Returns the attempt for each claim of a resumption, or {@link Resumed#GONE} or {@link Resumed#REFUSED}.
+     * Returns, for each claim of a resumption, the attempt number by which to settle the delivery, or {@link
+     * Resumed#GONE} or {@link Resumed#REFUSED}.
      *
      * @param consumers the resumption's consumers
      */

@@ -2,7 +2,10 @@ package io.jumpmq.broker.leader;
 
 import io.jumpmq.broker.queue.MessageQueue;
 
-/** Tells whether a queue's consumers would catch up if its publishers paused. On the queue's loop. */
+/**
+ * Decides whether a queue's consumers are behind, but fast enough to catch up if its publishers paused briefly. Use it
+ * only on the queue's loop.
+ */
 final class ConsumerLag {
     /** Consumers count as behind if the footprint of the ready messages exceeds this. */
     private static final long MAX_LAG_BYTES = 128 << 10;
@@ -13,12 +16,12 @@ final class ConsumerLag {
      */
     private static final double FAST_PER_MILLI = 1;
 
-    /** In that rate, a large message counts as one more message for each multiple of this size. */
+    /** For {@link #FAST_PER_MILLI}, a large message counts as one more message for each multiple of this size. */
     private static final long LARGE_BYTES = 64 << 10;
 
     /**
-     * Consumers still count as fast for this long after a fast sample, because they take nothing while publishers use
-     * all the CPU.
+     * Consumers still count as fast for this long after they were last measured as fast, because they may get no
+     * messages while publishers use all the CPU.
      */
     private static final long FAST_MILLIS = 500;
 

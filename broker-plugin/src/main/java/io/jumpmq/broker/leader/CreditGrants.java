@@ -11,24 +11,25 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayDeque;
 
 /**
- * Answers publishers' credit requests at a queue's leader, in order. It runs on the queue's loop. A grant waits:
+ * Grants credit to the event loops that publish to a queue, in the order of their requests. It runs on the loop of the
+ * queue's leader. A grant waits:
  *
  * <ul>
  * <li>until the queue's earlier writes are safe, if the store or a follower is behind;
- * <li>until a resource alarm ends, unless the queue is empty: consuming dead letters that are sent to it may end the
- *     alarm;
+ * <li>until a resource alarm ends, unless the queue is empty. An empty queue may be a dead-letter queue, whose
+ *     consumers must get the dead letters for the alarm to end;
  * <li>while the gate of an ordered ring holds more than the queue's length limit;
- * <li>while publishers fill a retiring queue too fast for its backlog to shrink;
+ * <li>while the queue is being drained from a ring, and publishers fill it too fast for its backlog to shrink;
  * <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
  * </ul>
  */
 final class CreditGrants {
-    /** A queue whose consumers hold more than this does not count as empty. */
+    /** During a resource alarm, a queue with more unacknowledged bytes than this does not count as empty. */
     private static final long MAX_UNACKNOWLEDGED_BYTES = 4 << 20;
 
     /**
-     * While consumers are behind, a grant is delayed by {@link #STEP_MILLIS} for each this many bytes of the credit
-     * window.
+     * While consumers are behind, a grant is delayed by at most {@link #STEP_MILLIS} for every this many bytes of the
+     * credit window.
      */
     private static final int STEP_BYTES = 64 << 10;
 
@@ -81,8 +82,8 @@ final class CreditGrants {
     }
 
     /**
-     * Delays a grant by a number of timer steps. Each step lasts longer when CPU is short, which is when consumers need
-     * more time.
+     * Delays a grant by {@code steps} consecutive timers. Timers fire late when CPU is short, so the delay grows just
+     * when consumers need more time.
      */
     private void delay(Request request, int steps) {
         if (steps > 0 && request.awaitsConsumers) {
@@ -114,7 +115,10 @@ final class CreditGrants {
         grantDue();
     }
 
-    /** Sets whether grants are withheld for a retiring queue. It takes effect with the next {@link #update}. */
+    /**
+     * Sets whether grants are withheld because the queue is being drained from a ring. It takes effect with the next
+     * {@link #update}.
+     */
     void throttle(boolean on) {
         isThrottled = on;
     }
@@ -135,7 +139,7 @@ final class CreditGrants {
         return !isGateFull && !isThrottled;
     }
 
-    /** Whether grants wait for an ordered ring's gate. Any thread; it may be a moment old. */
+    /** Whether grants wait for an ordered ring's gate. Any thread may call it, and the result may be slightly stale. */
     boolean isGateFull() {
         return isGateFull;
     }

@@ -15,7 +15,10 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Routes the due messages of a holding queue through its delayed exchange. On the queue's loop. */
+/**
+ * Routes the due messages of a delayed exchange, from the internal queue that holds them to the exchange's bindings. It
+ * runs on that queue's loop.
+ */
 final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
     private static final long REPORT_INTERVAL_MILLIS = 60_000;
     private static final Forwarder.Failures AWAIT_EXCHANGE = (outcome, target) -> true;

@@ -8,16 +8,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A {@link Forwarder}'s credit accounts, one for each target queue. It runs on the source queue's loop.
+ * The flow control of a {@link Forwarder}: one credit account for each target queue. It runs on the source queue's
+ * loop.
  *
- * <p>When a target has no credit, the source queue waits, because its messages cost the least memory where they are. A
- * delayed exchange waits only briefly. Then the target counts as <i>stalled</i>, and messages for it go to a separate
- * backlog.
+ * <p>When a target has no credit, the source queue waits, because messages cost the least memory while they stay in it.
+ * A delayed exchange waits only briefly. Then the target counts as <i>stalled</i>, and messages for it go to a separate
+ * backlog, so that other targets continue.
  */
 final class ForwardCredit {
     /**
-     * How much may be sent to a target beyond its credit. A target with a resource alarm receives this much each time
-     * that it is empty.
+     * How much may be sent to a target beyond its credit. During a resource alarm a queue grants credit only when it is
+     * empty, so it then receives this much at a time.
      */
     private static final long MAX_OVERDRAFT_BYTES = 512 << 10;
 
@@ -67,7 +68,7 @@ final class ForwardCredit {
     /** How many targets are blocked and not stalled. */
     private int awaited;
 
-    /** When the number of accounts reaches this, those without an overdraft are dropped. */
+    /** When the number of accounts reaches this, those that have not exceeded their credit are dropped. */
     private int pruneAt;
 
     ForwardCredit(Credits credits, Loop loop, boolean bypassesStalled, Runnable onCredit) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the queue's loop.
  */
 final class Forwarder {
-    /** Decides what becomes of a message that a target has not taken. */
+    /** Decides whether a message that a target queue has not accepted is retried or dropped. */
     interface Failures {
         /**
          * Returns whether to send the message again. If not, it counts the drop.
@@ -127,7 +127,10 @@ final class Forwarder {
                 this::countAnswer);
     }
 
-    /** Counts a message that another part of the leader sends as in flight, until {@link #countAnswer} is called. */
+    /**
+     * Counts a message as in flight until {@link #countAnswer} is called. It is for messages that other classes send,
+     * such as redriven ones.
+     */
     void countSent() {
         unanswered++;
     }
@@ -163,8 +166,8 @@ final class Forwarder {
     }
 
     /**
-     * Whether forwarding is allowed. It is not just before a leader transfer or a shutdown, after which an unanswered
-     * message would be sent again.
+     * Whether forwarding is allowed. It is paused just before a leader transfer or a shutdown, because an unanswered
+     * message would be sent again afterwards.
      */
     boolean maySend() {
         return !isPaused() && context.queues().isForwarding();

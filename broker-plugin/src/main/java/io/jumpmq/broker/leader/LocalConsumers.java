@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consumers of a local queue, by the numbers that its port gives them. Methods run on the queue's loop, unless
- * stated otherwise.
+ * The consumers of a local queue, by the numbers that {@link QueuePort#subscribe} returns. Methods run on the queue's
+ * loop, unless stated otherwise.
  */
 final class LocalConsumers {
     private final QueueRecord queue;
@@ -42,7 +42,7 @@ final class LocalConsumers {
         return lastNumber.incrementAndGet();
     }
 
-    /** Changes with each new consumer. Any thread. */
+    /** A counter that changes with each new consumer. Any thread may call it. */
     long subscriptions() {
         return lastNumber.get();
     }
@@ -56,7 +56,7 @@ final class LocalConsumers {
         }
     }
 
-    /** The answer to a subscription once the queue takes no consumers. */
+    /** The reason for refusing a subscription once the queue no longer accepts consumers. */
     ConsumeOutcome whyClosed() {
         return queue.isDeleted() ? ConsumeOutcome.QUEUE_DELETED : ConsumeOutcome.QUEUE_UNREACHABLE;
     }

@@ -21,7 +21,10 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Connects a queue's core to its node: dead letters, memory, counters and deletion. On the queue's loop. */
+/**
+ * Connects a {@link MessageQueue} to its node's services: dead-lettering, the memory budget, counters and deletion. It
+ * runs on the queue's loop.
+ */
 final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     private final QueueContext context;
@@ -36,10 +39,10 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     private final QueueDeletion deletion;
 
     /**
-     * Creates the output and the queue's core. The queue's {@code x-expires} counts from the first {@link
+     * Creates the output and its {@link MessageQueue}. The queue's {@code x-expires} counts from the first {@link
      * MessageQueue#update}.
      *
-     * @param wake schedules a tick of the core
+     * @param wake schedules a call of {@link MessageQueue#tick}
      */
     LocalOutput(LeaderContext leader, QueueMemory memory, MessageLog log, Runnable wake) {
         this.context = leader.node();

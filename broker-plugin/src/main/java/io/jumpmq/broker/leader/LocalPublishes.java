@@ -96,7 +96,9 @@ final class LocalPublishes {
         if (!mailbox.isOpen()) {
             mailbox.run(() -> publish(publish), () -> turnAway(publication), publish.footprint());
         } else if (history == null || (!isConfirming && publish.awaitsSafety()) || !deletion.isOpen()) {
-            stamps.forget(publish.origin()); // Force a resumption, or this gap would look like a consumed message.
+            // Make the origin resume first. If a later publish were accepted, a resend of this one would be mistaken
+            // for a message that was already consumed.
+            stamps.forget(publish.origin());
             turnAway(publication);
         } else {
             history.recall(saved);
@@ -127,8 +129,9 @@ final class LocalPublishes {
     }
 
     /**
-     * Whether a resent publish may go to another queue. It may not if a length limit may have refused it, because this
-     * queue may have accepted a later message of its key.
+     * Whether a publish with an outdated route may be sent to another queue instead. A resent one may not if this queue
+     * has accepted it. Nor may it if a length limit may have refused it, because this queue may have accepted a later
+     * message of its key.
      */
     private boolean mayReroute(long number, Stamps.History history) {
         return history.isNew(number)
@@ -136,8 +139,9 @@ final class LocalPublishes {
     }
 
     /**
-     * Refuses a publish as stale once the barrier of the newer epoch is safe. A next leader without that barrier would
-     * accept the next publish by the same outdated route.
+     * Refuses a publish because its route is outdated, once the queue's record of the newer route epoch (see {@link
+     * Barriers}) is safe. Otherwise a new leader could lack that record, and accept a later publish with the same
+     * outdated route.
      */
     private void refuseRoute(Publication publication) {
         safety.add(() -> publication.answer(loop, PublishOutcome.STALE), () -> turnAway(publication));
@@ -156,7 +160,7 @@ final class LocalPublishes {
             history.refuseFull();
         }
         if (ticket == null) {
-            publication.answer(loop, PublishOutcome.ACCEPTED); // The core counts any refusal as a drop.
+            publication.answer(loop, PublishOutcome.ACCEPTED); // A refusal is counted as a drop instead.
         }
         mailbox.worked();
     }

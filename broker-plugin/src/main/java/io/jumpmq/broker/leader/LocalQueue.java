@@ -76,7 +76,7 @@ public final class LocalQueue implements RunningQueue {
 
     private boolean isStarted;
 
-    /** Created when the queue first retires from a ring. */
+    /** Null until the queue is first drained from a ring. */
     private volatile @Nullable RetirementWatch retirement;
 
     private final QueueActivity activity;
@@ -140,8 +140,8 @@ public final class LocalQueue implements RunningQueue {
     }
 
     /**
-     * Starts a queue without replicas. It wakes the queue's loop only if there are messages to recover, a deadline to
-     * set, barriers to restore, or an elastic queue's rates to measure.
+     * Starts a queue without replicas. It wakes the queue's loop only if there are messages to recover, a timer to set,
+     * {@link Barriers} to restore, or an elastic queue's rates to measure.
      */
     @Override
     public void startAlone(Recovered recovered) {
@@ -302,7 +302,7 @@ public final class LocalQueue implements RunningQueue {
         answer.complete(core.noteSeen());
     }
 
-    // Origins.
+    // Requests from origins.
 
     @Override
     public void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer) {
@@ -319,13 +319,13 @@ public final class LocalQueue implements RunningQueue {
         requests.ask(from, answer, () -> {
             long next = core.nextPosition();
             requests.answerWhenSafe(from, answer, () -> {
-                core.durable(next - 1); // Confirms precede the answer.
+                core.durable(next - 1); // Send the confirms before the answer.
                 return next;
             });
         });
     }
 
-    // Messages in.
+    // Publishing.
 
     @Override
     public void publish(Loop from, Message message) {
@@ -363,7 +363,7 @@ public final class LocalQueue implements RunningQueue {
         mailbox.send(from, () -> grants.request(answer), answer);
     }
 
-    // Messages out.
+    // Consuming.
 
     @Override
     public long subscribe(Loop from, Subscription terms, Subscriber subscriber) {
@@ -382,7 +382,7 @@ public final class LocalQueue implements RunningQueue {
     @Override
     public void requireCredit(Loop from, long consumer, boolean required) {
         sendTo(from, consumer, known -> {
-            // The subscriber must learn of the new rule before the first delivery that follows it.
+            // The subscriber must learn whether deliveries need credit before it gets the next one.
             known.creditRequired(required);
             core.requireCredit(known.consumer(), required, loop.nowMillis());
         });
@@ -597,8 +597,8 @@ public final class LocalQueue implements RunningQueue {
     }
 
     /**
-     * Runs an action on the queue's {@link RetirementWatch}, which it creates if the queue is retiring. It does nothing
-     * if the queue has never retired.
+     * Runs an action on the queue's {@link RetirementWatch}, which it creates if the queue is being drained from a
+     * ring. It does nothing if the queue has never been drained.
      */
     private void withRetirement(Consumer<RetirementWatch> action) {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
@@ -642,7 +642,7 @@ public final class LocalQueue implements RunningQueue {
         mailbox.submit(() -> core.tick(loop.nowMillis()));
     }
 
-    // The log's answers.
+    // Callbacks from the log.
 
     @Override
     public void durable(long position) {

@@ -25,7 +25,7 @@ final class PendingResumption {
     final Resumption resumption;
     final Stamps.History history;
 
-    /** The claimed messages that the log has, by position. */
+    /** The messages that the origin claims as unsettled deliveries, by position, as far as the log has them. */
     final Map<Long, Stored> claimed = new HashMap<>();
 
     private final Set<Long> unreadable = new HashSet<>(0);
@@ -61,8 +61,8 @@ final class PendingResumption {
         };
         Runnable finish = () -> {
             if (unreadable.stream().anyMatch(position -> position >= resumption.resendFrom())) {
-                // A gap in the publish numbers may be the unreadable message, so it must not be taken for a consumed
-                // one.
+                // The unreadable message may be any of the origin's publishes, so a resend of one that is missing from
+                // the log must not be confirmed as already consumed.
                 history.refuseLast();
             }
             isRead = true;
@@ -113,7 +113,7 @@ final class PendingResumption {
         return stored == null ? !unreadable.contains(position) : stored.death() != null;
     }
 
-    /** Whether the log is read, and the origin still waits. */
+    /** Whether reading the log has finished, and the origin still waits for its answer. */
     boolean isReady() {
         return isRead && !isAnswered;
     }

@@ -41,7 +41,10 @@ import java.util.List;
 final class QueueDeletion {
     private static final long RETRY_MILLIS = 5_000;
 
-    /** How long a non-durable auto-delete queue waits for an interrupted consumer to return. A durable one waits indefinitely. */
+    /**
+     * How long a non-durable auto-delete queue waits for a consumer to return after the broker has disconnected it. A
+     * durable one waits indefinitely.
+     */
     private static final long RETURN_MILLIS = 60_000;
 
     /** How long a deletion waits for dead letters that are being loaded, and how often it checks. */
@@ -236,7 +239,8 @@ final class QueueDeletion {
         if (set == null) {
             return new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
         }
-        boolean isCurrent = core.nextPosition() >= set.firstPosition(); // The catalog may be ahead of this loop.
+        // The catalog may already show a new leader epoch that this loop has not applied yet.
+        boolean isCurrent = core.nextPosition() >= set.firstPosition();
         return new Command.DeleteLedQueue(queue.vhost(), queue.name(), queue.id(), set.epoch() - (isCurrent ? 0 : 1));
     }
 

@@ -57,7 +57,7 @@ final class QueueMailbox {
         loop.submit(run, work);
     }
 
-    /** Opens the mailbox without a turn of the queue's loop. Call it before other threads can reach the mailbox. */
+    /** Opens the mailbox without waking the queue's loop. Call it before other threads can reach the mailbox. */
     void openUnused() {
         holds.remove(Hold.START);
         isOpen = holds.isEmpty();
@@ -105,7 +105,10 @@ final class QueueMailbox {
         return timers.schedule(() -> run(work), delayMillis);
     }
 
-    /** Cancels all scheduled work, now and later, so that no timer keeps a queue that has ended in the heap. */
+    /**
+     * Cancels all scheduled work and ignores any that is scheduled later, so that no timer keeps a stopped queue from
+     * being garbage collected.
+     */
     void closeTimers() {
         timers.close();
     }
@@ -115,7 +118,7 @@ final class QueueMailbox {
         isOpen = false;
     }
 
-    /** Ends a hold, if it is in effect. After the last one, the waiting work runs. */
+    /** Ends a hold, if it is in effect. Once no hold is left, the waiting work runs. */
     void release(Hold reason) {
         if (holds.remove(reason) && holds.isEmpty() && !isClosed) {
             isOpen = true;

@@ -16,12 +16,15 @@ final class QueueMemory {
 
     private final Runnable onShortage = this::onShortage;
 
-    // The bytes that the budget counts for this queue: here for unsettled deliveries and loads, below for everything
-    // else.
+    // The bytes that the budget counts for this queue. The first field is for unsettled deliveries and messages that
+    // are being loaded, and the second for everything else.
     private long deliveryBytes;
     private long otherBytes;
 
-    /** Whether the budget will wake it when deliveries must release their bodies. */
+    /**
+     * Whether the queue has asked the budget to wake it when the bodies of unsettled deliveries must be released from
+     * memory.
+     */
     private volatile boolean awaitsShortage;
 
     private long idBytes;
@@ -62,7 +65,8 @@ final class QueueMemory {
      * each piece of the queue's work.
      */
     void update(MessageQueue queue) {
-        // When the alarm began, only the messages that were ready then were paged out.
+        // The start of a memory alarm pages out only the messages that are ready then. Those that are requeued or die
+        // later are paged out here.
         boolean isAlarmed = queue.takeMayPageOut() && budget.isSpent();
         long keep = isAlarmed ? 0 : budget.keepBytes();
         if (isAlarmed || queue.statistics().heldFootprint() > keep) {

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source and the target of the {@link Transfer} for one {@link Redrive}. A leader transfer waits for its messages
- * in flight. It runs on the queue's loop.
+ * Moves the dead letters of one {@link Redrive} back to their queue, as the source and the target of a {@link
+ * Transfer}. A change of the queue's leader waits for the messages that it has in flight. It runs on the queue's loop.
  */
 final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
     /**
@@ -39,7 +39,7 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private final Set<Long> returned = new HashSet<>();
     private final Set<Long> missing = new HashSet<>();
 
-    /** The index of the next letter. It is fetched only when the transfer sends it at once. */
+    /** The index of the next dead letter. It is taken from the queue only when the transfer can send it at once. */
     private int next;
 
     private boolean isRequested;
@@ -93,7 +93,7 @@ final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Li
         }
         Redrive.Letter letter = redrive.letters().get(next);
         if (redrive.mayRefuse() && keysInFlight.contains(letter.key())) {
-            return; // The next answer causes another request.
+            return; // The transfer asks again after the next confirm.
         }
         next++;
         Delivery delivery = core.take(letter.stored(), loop.nowMillis());

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks which origins have resumed with a leader, and waits for the others. The wait has no time limit: a node that
- * is slow to answer may have consumers that still work on their deliveries. On the queue's loop.
+ * Tracks which origins have resumed with a leader, and waits for the others. The wait has no time limit, because a node
+ * that is slow to answer may have consumers that still work on their deliveries. It runs on the queue's loop.
  */
 final class ResumptionRoll {
     /**

@@ -25,15 +25,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Attaches origins to a local queue, with their consumers, claims and stamps: see {@link LeaderPort#resume}. It runs on
- * the queue's loop.
+ * Registers origins with a local queue, including their consumers, unsettled deliveries and stamps: see {@link
+ * LeaderPort#resume}. It runs on the queue's loop.
  *
- * <p>A leader that follows another one holds all its work until the origins have resumed, and then applies their
- * resumptions as one group. So no claimed message is delivered, expires or counts against a length limit meanwhile.
- * Later resumptions are applied singly.
+ * <p>A leader that succeeds another one postpones all its work until the origins have resumed, and then applies their
+ * resumptions as one group. So no message that a consumer still holds is delivered, expires or counts against a length
+ * limit meanwhile. Later resumptions are applied singly.
  */
 final class Resumptions {
-    /** A consumer that joins the queue, and where its number goes in the answer. */
+    /**
+     * A consumer that joins the queue, with the list and the index at which the answer will hold its consumer number.
+     */
     private record Joining(Resumption.Consumer resumed, LocalConsumer consumer, List<Long> numbers, int index) {}
 
     private static final Comparator<Joining> LAST_SERVED = Comparator.<Joining>comparingLong(
@@ -127,7 +129,8 @@ final class Resumptions {
             } else {
                 mailbox.run(() -> {
                     apply(List.of(resumption));
-                    // This runs in a later call, because an action that waits for all resumptions may resign.
+                    // Deferred, because the last resumption triggers the waiting actions, which may make this leader
+                    // resign.
                     loop.send(loop, roll::resumed, origin);
                 });
             }
@@ -178,8 +181,9 @@ final class Resumptions {
     }
 
     /**
-     * The oldest leader epoch whose claims are valid. No claim is valid until the catalog has recorded this node's
-     * start, because until then the epoch does not show which positions a restart has reused.
+     * The oldest leader epoch whose unsettled deliveries may be claimed. A restart may reuse positions, which makes
+     * older claims invalid. Until the catalog has recorded this node's start, that cannot be checked, so no claim is
+     * valid.
      */
     private long oldestEpoch(@Nullable ReplicaSet set) {
         return set != null && set.leader().equals(context.incarnation()) ? set.restartEpoch() : Long.MAX_VALUE;

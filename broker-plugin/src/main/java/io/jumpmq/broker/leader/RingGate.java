@@ -15,9 +15,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue leader's part in the changes of ordered rings. It records a {@linkplain Barriers barrier} for each new epoch,
- * refuses publishes of older epochs, and keeps the queue's gate at the first barrier that waits for a {@link RingWait}.
- * It runs on the queue's loop. Reasons: {@code docs/decisions/0021-ordered-rings.md}.
+ * Keeps a queue's messages in order while an ordered ring moves keys to or from it. The catalog raises the queue's
+ * epoch with each such change. This class records the position at which each epoch begins (its {@linkplain Barriers
+ * barrier}), refuses publishes that were routed in older epochs, and keeps the queue's gate at the first barrier with
+ * an unfinished {@link RingWait}. It runs on the queue's loop. Reasons: {@code docs/decisions/0021-ordered-rings.md}.
  */
 final class RingGate {
     private final QueueContext context;

@@ -18,9 +18,13 @@ import io.jumpmq.broker.runtime.RingWaitTimeouts.Obstacle;
 import java.util.Set;
 
 /**
- * Ends the {@linkplain RingWait ring waits} for a queue that lost keys, when its older messages are settled or it
- * stalls. It polls, so that settlements cost nothing extra, and does so only while a wait can make progress. It runs on
- * the loop of the queue's leader.
+ * Runs on a queue from which an ordered ring has moved keys. It ends the {@linkplain RingWait ring waits} of the keys'
+ * new queues when this queue's older messages are settled, or when they make no progress for too long. It polls, so
+ * that settlements cost nothing extra, and does so only while a wait can make progress. It runs on the loop of the
+ * queue's leader.
+ *
+ * <p>An <i>epoch</i> here is the queue's count of such ring changes, and its {@linkplain Barriers barrier} is the
+ * position at which it begins.
  */
 final class RingWaitWatch {
     private static final long MAX_POLL_MILLIS = 100;
@@ -42,7 +46,7 @@ final class RingWaitWatch {
     private final RingWaitTimeouts timeouts;
     private volatile Remainder remainder;
 
-    // These times are on the clock that the wait timeouts use.
+    // Times on the clock of RingWaitTimeouts: the last call of restart(), and the last progress of a wait.
     private long restartedAt;
     private long progressAt;
 
@@ -70,7 +74,10 @@ final class RingWaitWatch {
         this.remainder = core.remainder();
     }
 
-    /** The messages that are still awaited. Any thread may call it, and the result may be slightly stale. */
+    /**
+     * The number and the range of positions of the messages that are left in the queue. Any thread may call it, and the
+     * result may be slightly stale.
+     */
     Remainder remainder() {
         return remainder;
     }
@@ -141,7 +148,10 @@ final class RingWaitWatch {
         obstacle = expected;
     }
 
-    /** The last epoch for which no message is left that a moved key could overtake. */
+    /**
+     * The last epoch such that all earlier messages are settled, except for parked keys that the ring change does not
+     * move.
+     */
     private long lastSettledEpoch() {
         long epoch = barriers.lastEpochUpTo(remainder.oldest());
         assert epoch <= drainedEpoch || !core.gate().hasReadyBefore(barriers.positionOf(epoch))
@@ -184,8 +194,8 @@ final class RingWaitWatch {
     }
 
     /**
-     * Marks an epoch as settled, and then as safe once the log is safe. Until then, a restart or a failover could bring
-     * back a message or lose the barrier.
+     * Records that all messages before an epoch are settled, and marks the epoch as safe once the log is safe. Until
+     * then, a restart or a failover could bring back a message or lose the barrier.
      */
     private void awaitSafety(long epoch) {
         if (epoch > drainedEpoch) {

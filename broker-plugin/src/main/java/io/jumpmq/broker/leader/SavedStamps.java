@@ -17,17 +17,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves {@link Stamps} so that they outlive their messages. An origin on another node may miss the answer to a publish
- * that has been consumed since, and resend it to the next leader. So when a message leaves whose stamp is not saved,
- * the queue saves the stamps of all such origins in one state record. It runs on the queue's loop.
+ * Saves the origins' {@link Stamps} in the log, so that they outlive their messages. An origin on another node may miss
+ * the confirm of a message, and resend it to the next leader after it has been consumed. So when a message is removed
+ * whose stamp is not saved, the queue saves the stamps of all such origins in one state record. It runs on the queue's
+ * loop.
  *
- * <p>The record is transient, so it starts no commit and needs no flush. It is replicated together with the message's
- * deletion.
+ * <p>The record is transient, so it causes no disk flush. It is replicated together with the message's deletion.
  */
 final class SavedStamps {
     private static final int MAX_ORIGINS = 256;
 
-    /** How long an origin stays in the record after its last publish. Only one that has stalled resends after 30 s. */
+    /**
+     * How long an origin stays in the record after its last publish. This is generous: an origin gives up resending
+     * after 30 s, unless its process has stalled.
+     */
     private static final long RETENTION_MILLIS = 3_600_000;
 
     private static final long NONE = Long.MAX_VALUE;

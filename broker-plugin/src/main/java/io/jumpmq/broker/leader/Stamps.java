@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A leader's last {@link Stamp} of each origin, by which it recognizes publishes that are sent again. It runs on the
- * queue's loop.
+ * Remembers the last {@link Stamp} of each origin, by which a leader recognizes publishes that are sent again. It runs
+ * on the queue's loop.
  *
- * <p>It remembers one origin for each loop of each node, and {@value #MAX_ORIGINS} in all. Forgetting one is harmless:
- * its publishes are answered as unreachable until it resumes, and then its stamps are read from the log.
+ * <p>It remembers one origin for each loop of each node, and at most {@value #MAX_ORIGINS} in all. Dropping one is
+ * harmless: its publishes are answered as unreachable until it resumes, and then its stamps are read from the log.
  */
 final class Stamps {
     static final int MAX_ORIGINS = 4096;
 
-    /** An upper bound for an origin's unanswered publishes, which its credit limits. */
+    /** An upper bound for an origin's unanswered publishes. Its credit keeps it below this number. */
     private static final int MAX_UNANSWERED = 1 << 16;
 
     private static final int MAX_RUNS = 32;
@@ -30,7 +30,10 @@ final class Stamps {
      */
     record Run(long after, long last) {}
 
-    /** What a later leader needs of a {@link History}. */
+    /**
+     * The part of a {@link History} that is saved for a later leader: the highest publish number, the highest refused
+     * one, and the ranges below that which were accepted.
+     */
     record Summary(long highest, long refused, List<Run> taken) {}
 
     /** What a leader knows of one origin's publishes. */
@@ -45,7 +48,10 @@ final class Stamps {
          */
         private long stale;
 
-        /** The numbers that the log held at the origin's last resumption; kept only while a resend may need them. */
+        /**
+         * The publish numbers of the origin's messages that were in the log at its last resumption. They are kept only
+         * while a resend may need them.
+         */
         private @Nullable Roaring64NavigableMap live;
 
         /** The ranges of numbers up to {@link #refused} that are known to have been accepted, the oldest first. */
@@ -75,7 +81,10 @@ final class Stamps {
             return number > highest;
         }
 
-        /** Whether a publish that is not new is in the queue, or has left it for good. If not, it may have been refused. */
+        /**
+         * For a publish that is not new: whether the queue is known to have accepted it, even if it has been consumed
+         * since. If not, it may have been refused.
+         */
         boolean wasTaken(long number) {
             return number > refused
                     || (live != null && live.contains(number))
@@ -86,7 +95,7 @@ final class Stamps {
         void take(long number) {
             refuseUpTo(Math.min(stale, number - 1), highest);
             highest = number;
-            live = null; // Resends come in order, so none follows a new publish.
+            live = null; // No more resends: they precede new publishes.
         }
 
         /** The stamp of the last new publish. */
@@ -130,7 +139,7 @@ final class Stamps {
             return new Summary(highest, refused, List.copyOf(taken));
         }
 
-        /** Adds what another history of this origin has seen. */
+        /** Merges in what an earlier history of this origin has recorded. */
         private void merge(Summary other) {
             refuseUpTo(other.refused, highest);
             highest = Math.max(highest, other.highest);
@@ -173,7 +182,7 @@ final class Stamps {
         last = null;
     }
 
-    /** Whether only the log can tell what became of an origin's publishes. */
+    /** Whether the log must be read to find out which of an origin's publishes were accepted. */
     boolean needsLog(Origin origin) {
         History known = histories.get(origin.id());
         return known == null || known.refused > 0;

@@ -1,24 +1,28 @@
 package io.jumpmq.broker.loop;
 
 /**
- * Decides when a thread that works in rounds should pause before the next round. A round that finds one small message
- * on a socket, or flushes the disk for one confirm, costs as much as a round with a full batch, and a short pause lets
- * a batch form. But a client that waits for each answer before it continues only loses time by that.
+ * Decides when a thread should pause briefly, so that it can process its input in larger batches. The thread works in
+ * <i>rounds</i>, such as one poll of its sockets or one flush of the disk. A round with one small message costs about
+ * as much as a round with a full batch, and a short pause lets a batch form. But a client that waits for each answer
+ * before it continues only loses time by a pause.
  *
- * <p>So this class tries pauses, measures them, and keeps them only while they pay off: rounds must find at least
- * {@value #GAIN} times as much, and throughput must not fall. Each {@link Source} is compared with its own rate without
- * pauses, so that a busy source does not hide that another is slowed. A pause that pays off grows while the load is
- * heavy enough for a longer one to fill a batch.
+ * <p>So this class tries pauses, and keeps them only while they pay off: each read must return at least {@value #GAIN}
+ * times as much, and throughput must not fall. It measures that over a <i>window</i> of {@value #WINDOW} rounds. Each
+ * {@link Source} is compared with its own rate without pauses, so that a busy source does not hide that another is
+ * slowed. A pause that pays off grows while the load is heavy enough for a longer one to fill a batch.
  *
  * <p>It belongs to one thread, and has no clock of its own.
  */
 public final class Coalescing {
-    /** The number of rounds in one measurement. */
+    /** The number of rounds in one window. */
     static final int WINDOW = 64;
 
     private static final double GAIN = 1.5;
 
-    /** Rates vary anyway, so a drop of a tenth does not count as a loss. */
+    /**
+     * The share of the throughput without pauses that must remain. Rates vary anyway, so a drop of a tenth does not
+     * count as a loss.
+     */
     private static final double MIN_RATE = 0.9;
 
     /** After this many windows, the rate without pauses is measured again. */
@@ -40,7 +44,10 @@ public final class Coalescing {
     private boolean pausing;
     private long currentPause;
 
-    /** The longest pause. It is lowered for the rest of a trial when a longer pause has not paid off. */
+    /**
+     * The current limit on the pause. It is lowered when a longer pause has not paid off, and reset when pauses are
+     * next tried.
+     */
     private long ceiling;
 
     private long windowStart;
@@ -70,8 +77,9 @@ public final class Coalescing {
     /**
      * Starts without pauses.
      *
-     * @param pauseNanos the length of a pause; none is tried if rounds are on average 1.5 times that far apart
-     * @param fullBatch the amount at which one read is worth its round
+     * @param pauseNanos the length of a pause. No pause is tried if rounds are on average more than 1.5 times that far
+     *     apart
+     * @param fullBatch the number of bytes or messages per read above which a pause gains nothing
      */
     public Coalescing(long pauseNanos, long fullBatch) {
         this(pauseNanos, pauseNanos, fullBatch);

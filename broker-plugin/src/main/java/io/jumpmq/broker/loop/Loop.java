@@ -10,12 +10,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A single-threaded event loop. Only its thread touches the state that belongs to it. Other loops send it pairs of a
- * {@link Receiver} and a message, so that a message needs no task object.
+ * {@link Receiver} and a message, so that a message needs no task object. A message here is any object, not an AMQP
+ * message.
  *
- * <p>The messages of one turn are batched per target and handed over when the turn ends, with one queue operation and
- * at most one wake-up per batch. Messages from one loop to another, or to itself, arrive in the order sent, and never
- * within the call that sent them. They are handed over before the actions of {@link #atTurnEnd} run, so that a client
- * that reads an answer finds its effect on every loop.
+ * <p>The messages that one turn sends are batched per target loop, and passed on when the turn ends, with one queue
+ * operation and at most one wake-up per batch. Messages from one loop to another, or to itself, arrive in the order
+ * sent, and never within the call that sent them. They are passed on before the actions of {@link #atTurnEnd} run, such
+ * as writing to sockets. So when a client reads a reply, the work that it confirms is already queued at the other
+ * loops.
  *
  * <p>Any thread may call {@link #submit} and the statistics. Only the loop's own thread may call the other methods.
  */
@@ -131,7 +133,7 @@ public final class Loop {
         batch.add(receiver, message);
     }
 
-    /** Hands a message over from any thread. */
+    /** Sends a message to this loop from any thread. */
     public <M> void submit(Receiver<M> receiver, M message) {
         Batch batch = new Batch(this);
         batch.add(receiver, message);
@@ -176,8 +178,8 @@ public final class Loop {
     }
 
     /**
-     * As {@link #atTurnEnd}, for a round: the turns until the thread has no more input, or has polled its sockets a
-     * few times. Output that many connections and queues share then takes one system call.
+     * As {@link #atTurnEnd}, but the action waits for the end of a <i>round</i>: until the thread has no more input, or
+     * has polled its sockets a few times. Output that many connections and queues share then takes one system call.
      */
     public void atRoundEnd(Runnable action) {
         if (isEndingRound) {
@@ -199,7 +201,10 @@ public final class Loop {
         isEndingRound = false;
     }
 
-    /** Reports a defect that left no state half changed, after the affected client has received an error. */
+    /**
+     * Reports a bug that the broker can survive, because it left no state half changed. The affected client has already
+     * received an error.
+     */
     public void survived(Throwable defect) {
         thread.survived(defect);
     }
@@ -253,8 +258,8 @@ public final class Loop {
     }
 
     /**
-     * Hands over all batches. A remaining batch for this loop goes through the mailbox too, so that messages to itself
-     * cannot starve the sockets.
+     * Passes all batches to their target loops. A remaining batch for this loop goes through the mailbox too, so that
+     * messages to itself cannot starve the sockets.
      */
     private void handOver() {
         for (int i = 0; i < outbox.length; i++) {
@@ -339,7 +344,10 @@ public final class Loop {
         return "loop-" + index;
     }
 
-    /** Drops its action when it runs or is cancelled: the thread may have queued it already, and its owner may keep it. */
+    /**
+     * A scheduled action. It drops its reference to the action when it runs or is cancelled, because the thread's task
+     * queue or the caller may still refer to this object.
+     */
     private final class Scheduled implements Runnable, Timer {
         private @Nullable Runnable action;
         private Timer pending = NONE;

@@ -46,7 +46,10 @@ public interface LoopThread {
      */
     void failed(Throwable failure);
 
-    /** Reports a defect that left no state half changed. The affected client has received an error. */
+    /**
+     * Reports a bug that the broker can survive, because it left no state half changed. The affected client has already
+     * received an error.
+     */
     default void survived(Throwable defect) {
         failed(defect);
     }

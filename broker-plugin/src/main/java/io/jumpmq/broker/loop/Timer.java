@@ -1,6 +1,9 @@
 package io.jumpmq.broker.loop;
 
-/** A scheduled action. Its owner cancels it when it ends, because a pending action keeps all that it refers to in the heap. */
+/**
+ * A scheduled action. The object that scheduled it must cancel it when it stops, because a pending action keeps
+ * everything that it refers to from being garbage collected.
+ */
 @FunctionalInterface
 public interface Timer {
     /** The value of a field while no action is scheduled. */

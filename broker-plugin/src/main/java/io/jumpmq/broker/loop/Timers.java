@@ -2,11 +2,11 @@ package io.jumpmq.broker.loop;
 
 import org.jspecify.annotations.Nullable;
 
-/** The timers of one owner, such as a queue, which end together with it. Belongs to the owner's loop. */
+/** A group of timers that are cancelled together, such as those of one queue. Use it only on its loop. */
 public final class Timers {
     private final Loop loop;
 
-    /** The pending timers form a linked list, so that an owner without timers needs no collection. */
+    /** The pending timers form a linked list, so that an empty group needs no collection. */
     private @Nullable Entry first;
 
     private boolean isClosed;
@@ -35,7 +35,7 @@ public final class Timers {
         return entry;
     }
 
-    /** Cancels the pending timers, and all that are scheduled later. */
+    /** Cancels the pending timers, and ignores any that are scheduled afterwards. */
     public void close() {
         isClosed = true;
         while (first != null) {

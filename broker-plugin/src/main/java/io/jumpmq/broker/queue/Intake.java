@@ -63,7 +63,8 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        // Only the broker's own publishers, which retry refused messages, may pass on a remaining TTL.
+        // A remaining-TTL header is honoured only from the broker's own publishers, which are those that retry refused
+        // messages.
         long ttl = ticket != null && ticket.retriesRefusal() ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
         Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);
@@ -100,7 +101,7 @@ final class Intake {
                 && !gate.isClosed()
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
-            // With a TTL of 0 it had to be delivered at once or not at all, so it is not stored either.
+            // With a TTL of 0 and no consumer ready, the message expires at once, so it need not be stored.
             PublishTicket.accept(ticket);
             deadLetters.die(entry, DeathReason.EXPIRED);
         } else {
@@ -116,8 +117,8 @@ final class Intake {
     }
 
     /**
-     * Stores a message. One with a deduplication id is stored even if it is consumed at once, so that its id becomes
-     * safe.
+     * Stores a message. One with a deduplication id is stored even if it is consumed at once, so that the id survives a
+     * crash.
      */
     private void store(@Nullable MessageId id, QueueEntry entry, @Nullable PublishTicket ticket, long nowMillis) {
         if (id == null) {

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Carries out {@link KeyOperations} on the queue's loop. It has no state of its own. */
 public final class KeyControl {
-    /** A key's first message, which is null unless the outcome is {@link Outcome#DONE}. */
+    /**
+     * The result of a search for a key's first message. The message is null unless the outcome is {@link Outcome#DONE}.
+     */
     public record Found(Outcome outcome, LogListener.@Nullable Stored message) {}
 
     private final Backlog ready;
@@ -141,8 +143,8 @@ public final class KeyControl {
     }
 
     /**
-     * Searches for the key's first message after position {@code after}. Messages may be paged in or out during a read,
-     * so each step searches both memory and the log again.
+     * Searches for the key's first message after position {@code after}. Messages may be paged in or out while the log
+     * is read, so both memory and the log are searched again after each read.
      */
     private void search(long id, long after, int reads, Receiver<Found> receiver) {
         long nextPagedOut = elastic != null ? elastic.nextPagedOut(id, after) : id > after ? id : Long.MAX_VALUE;

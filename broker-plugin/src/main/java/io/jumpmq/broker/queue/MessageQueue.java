@@ -56,17 +56,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The core of one queue: it accepts messages, keeps them in order, delivers them, and removes them when they are
- * acknowledged. It is deterministic and belongs to the queue's loop. Callers pass in the time, and it answers through
- * its ports ({@link ConsumerEndpoint}, {@link QueueOutput}, {@link MessageLog}, {@link PublishTicket}), which must not
- * call it back before its own call ends.
+ * acknowledged. It is deterministic and belongs to the queue's loop. Callers pass in the time. The queue reports
+ * through {@link ConsumerEndpoint}, {@link QueueOutput}, {@link MessageLog} and {@link PublishTicket}, which must not
+ * call back into the queue while it is calling them.
  *
  * <p>Between two calls, either no message is ready or no consumer can take one. So a message that arrives at an idle
  * consumer passes straight through.
  *
  * <p>The rules are those of RabbitMQ 3.10's classic queues, and a quorum queue's priorities are those of RabbitMQ 4.2.
- * It differs on purpose in three ways: an expired message is never delivered; a single active consumer's successor
- * starts without a further event; and a quorum queue also puts a requeued message back in its place. Elastic and
- * holding queues differ in their {@link Backlog}, {@link Feed} and {@code Dispatcher}.
+ * It differs on purpose in three ways: an expired message is never delivered; a single active consumer's successor gets
+ * the waiting messages at once; and a quorum queue also puts a requeued message back in its place. Elastic queues, and
+ * the holding queues in which a delayed exchange keeps its messages, use another {@link Backlog}, {@link Feed} and
+ * {@code Dispatcher}.
  *
  * <p>Times are milliseconds since the epoch.
  */
@@ -93,7 +94,7 @@ public final class MessageQueue {
 
     private QueueSettings settings;
 
-    /** Whether it was deleted or abandoned. */
+    /** Whether the queue was deleted, or has stopped on this node because another node may lead it. */
     private boolean isClosed;
 
     /**
@@ -146,7 +147,7 @@ public final class MessageQueue {
         lease.adopt(settings, nowMillis);
     }
 
-    // Messages in.
+    // Publishing.
 
     /**
      * Accepts a message, or refuses it if the queue is deleted, or is full and its overflow setting rejects publishes.
@@ -158,9 +159,9 @@ public final class MessageQueue {
     }
 
     /**
-     * Accepts or refuses a publish that its origin may send again. Returns whether the message was accepted.
+     * Accepts or refuses a publish that may be resent after a failover. Returns whether the message was accepted.
      *
-     * @param redelivered whether an earlier leader may have delivered it
+     * @param redelivered whether an earlier leader may have delivered the message
      */
     public boolean publish(
             Message message,
@@ -213,7 +214,7 @@ public final class MessageQueue {
         return storage.newestRemoved();
     }
 
-    // Messages out.
+    // Delivering and settling.
 
     /** The gate, which holds back the queue's newer messages during a ring wait. */
     public Gate gate() {
@@ -264,7 +265,10 @@ public final class MessageQueue {
         deliveries.acknowledge(delivery, nowMillis);
     }
 
-    /** Settles deliveries, in the queue's order where that matters. Those that are not outstanding are ignored. */
+    /**
+     * Settles several deliveries. Requeues and rejections are applied in the queue's order. Deliveries that are not
+     * outstanding are ignored.
+     */
     public void settle(Settlement how, List<Delivery> settled, long nowMillis) {
         switch (how) {
             case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
@@ -293,7 +297,7 @@ public final class MessageQueue {
         return new KeyControl(ready, unacked, deliveries, retries, overdue, storage.log());
     }
 
-    /** Looks for consumers that hang, or whose settings defeat ordering. It is called periodically. */
+    /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
         overdue.review(nowMillis);
         statistics.reviewConsumers(nowMillis);
@@ -305,8 +309,8 @@ public final class MessageQueue {
     }
 
     /**
-     * Forwards more dead letters or due messages, after a target's answer has returned credit. New messages go before
-     * retries, so that a long backlog of retries does not delay them.
+     * Forwards more dead letters or due delayed messages, after a target queue's confirm has freed credit. New messages
+     * go before retries, so that a long backlog of retries does not delay them.
      */
     private void forward(long nowMillis) {
         deadLetters.send();
@@ -339,7 +343,7 @@ public final class MessageQueue {
         return consumers.mayJoin(consumer) ? ConsumeOutcome.ACCEPTED : ConsumeOutcome.EXCLUSIVE_USE;
     }
 
-    /** Adds a consumer and starts to serve it, unless exclusive use forbids that. */
+    /** Adds a consumer and starts to deliver to it, unless the rules for exclusive consumers forbid that. */
     public ConsumeOutcome add(QueueConsumer consumer, long nowMillis) {
         ConsumeOutcome outcome = join(consumer, nowMillis);
         if (outcome == ConsumeOutcome.ACCEPTED) {
@@ -349,8 +353,9 @@ public final class MessageQueue {
     }
 
     /**
-     * Stops serving a consumer, if it is one of this queue's. Its channel can still settle what it holds; a single active consumer's
-     * successor waits for that, {@value Consumers#CANCELLED_WAIT_MILLIS} ms at most.
+     * Stops delivering to a consumer, if it is one of this queue's. Its channel can still settle its deliveries. If it
+     * was the single active consumer, the successor waits for that, {@value Consumers#CANCELLED_WAIT_MILLIS} ms at
+     * most.
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
         if (consumers.remove(List.of(consumer), false, nowMillis)) {
@@ -428,7 +433,7 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    // Resumption. These calls deliver nothing, so that several take effect together; a tick must follow them.
+    // Resumption. These calls deliver nothing, so that several take effect together; call tick() after them.
 
     /** As {@link #add}. */
     public ConsumeOutcome join(QueueConsumer consumer, long nowMillis) {
@@ -440,14 +445,17 @@ public final class MessageQueue {
         return outcome;
     }
 
-    /** Serves a {@linkplain QueueConsumer#suspend suspended} consumer through another endpoint. It keeps its place. */
+    /**
+     * Resumes a {@linkplain QueueConsumer#suspend suspended} consumer with a new endpoint. It keeps its place among the
+     * queue's consumers.
+     */
     public void reattach(QueueConsumer consumer, ConsumerEndpoint endpoint, Subscription terms) {
         consumer.reattach(endpoint, terms);
         deliveryMemory.recount(consumer);
         consumers.resume(consumer);
     }
 
-    /** The interface through which resumed consumers claim the deliveries that they already hold. */
+    /** The interface through which consumers keep their unsettled deliveries across a failover or a reconnection. */
     public Claimable claims() {
         return deliveries;
     }
@@ -496,8 +504,8 @@ public final class MessageQueue {
     }
 
     /**
-     * Forgets all messages and consumers, and leaves the log as it is. Pending publishes are {@linkplain
-     * PublishTicket#abandoned abandoned}.
+     * Drops all messages and consumers from memory, and leaves the log as it is. Publishers that wait for a confirm
+     * learn that the outcome is {@linkplain PublishTicket#abandoned unknown}.
      */
     public void abandon() {
         close();
@@ -555,8 +563,8 @@ public final class MessageQueue {
     // The log.
 
     /**
-     * Takes over the messages that the log had before this queue started. Nothing may be published until {@code then}
-     * runs, which is at once unless state records must be read.
+     * Restores the messages that the log had before this queue started. Nothing may be published until {@code then}
+     * runs. It runs at once unless the queue's saved state, such as paused keys, must be read from the log.
      */
     public void recover(LogListener.Recovered recovered, long nowMillis, Runnable then) {
         new QueueRecovery(storage, ready, feed, retries, deadLetters, window, output)
@@ -572,7 +580,7 @@ public final class MessageQueue {
         storage.durable(position);
     }
 
-    /** Takes the answer to a {@link MessageLog#load}. */
+    /** Receives the result of a {@link MessageLog#load}. */
     public void loaded(LogListener.Loaded loaded, long nowMillis) {
         if (isClosed) {
             return;
@@ -635,10 +643,11 @@ public final class MessageQueue {
     }
 
     /**
-     * Whether the next message is paged out and can be loaded; if so, {@link #loaded} follows. If not, {@link #get} finds it at this
-     * time, or none is there.
+     * Whether a get must wait because the next message is paged out. If so, the message is loaded, and a call of {@link
+     * #loaded} follows. If not, {@link #get} returns the message now, or there is none.
      *
-     * @param accumulates whether the caller may hold any number of messages; then the load waits until memory can be reserved
+     * @param accumulates whether the caller may keep any number of fetched messages unsettled; then the load waits
+     *     until memory can be reserved
      */
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
         boolean awaits = feed.awaitsLoad(accumulates, nowMillis);
@@ -653,7 +662,7 @@ public final class MessageQueue {
         return feed.isLoading();
     }
 
-    /** Whether a dead letter is being loaded, which {@link #delete} would drop. */
+    /** Whether a paged-out dead letter is being loaded. Calling {@link #delete} now would lose it. */
     public boolean isLoadingDeadLetters() {
         return deadLetters.isLoading();
     }

@@ -15,7 +15,9 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Restores a queue from its log: first the state records and deduplication ids, then the messages. */
+/**
+ * Restores a queue from its log: first its saved state, such as paused keys and deduplication ids, then its messages.
+ */
 record QueueRecovery(
         QueueStorage storage,
         Backlog ready,

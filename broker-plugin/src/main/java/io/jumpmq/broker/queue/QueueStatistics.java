@@ -105,12 +105,14 @@ public final class QueueStatistics {
         return ready.bytes();
     }
 
-    /** The footprint of the ready messages that consumers could catch up on if publishers paused. */
+    /** The memory size of the ready messages that consumers could work off if publishers paused. */
     public long lagBytes() {
         return ready.lagBytes();
     }
 
-    /** No ready or unsettled message has a lower position; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * A lower bound for the positions of the ready and unsettled messages; {@link Long#MAX_VALUE} if there are none.
+     */
     long oldestPosition() {
         return unacked.entries().mapToLong(QueueEntry::position).reduce(ready.firstPosition(), Math::min);
     }
@@ -131,7 +133,10 @@ public final class QueueStatistics {
         return overdue.addTo(retries.figures()).stuckKeys() > 0;
     }
 
-    /** Updates an elastic queue's diagnosis, and its warnings about consumers. Call it on the queue's loop. */
+    /**
+     * Updates an elastic queue's verdict on whether it keeps up, and its warnings about consumers. Call it on the
+     * queue's loop.
+     */
     public void reviewConsumers(long nowMillis) {
         if (ready instanceof BucketBacklog buckets) {
             buckets.review.sample(nowMillis);
@@ -140,8 +145,8 @@ public final class QueueStatistics {
     }
 
     /**
-     * All memory that the queue's messages take, including their entries in the log's index and the reservations for
-     * loads.
+     * All memory that the queue's messages take, including their entries in the log's index and the memory reserved for
+     * loading paged-out ones.
      */
     public long footprint() {
         return heldFootprint()

@@ -20,10 +20,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the queue that now owns the key of a message which died in another queue. Here that other queue is called the
- * <i>origin</i>. The owner is the origin itself while the message's route leads there. Otherwise the rings' histories
- * show which ring on the route led there last, and that ring's current destination is the owner. Other rings on the
- * route serve other subscribers, and are ignored. Any thread may use it.
+ * Finds the queue to which a dead letter should return, given that a ring may have moved its key since it died. The
+ * queue in which it died is called the <i>origin</i> here, and the result the key's <i>owner</i>. The owner is the
+ * origin itself if the message is still routed there. Otherwise the rings' histories show which ring on the route led
+ * there last, and that ring's current destination for the key is the owner. Other rings on the route serve other
+ * subscribers, and are ignored. Any thread may use it.
  */
 final class KeyOwner {
     /** The time value for a ring that has never led to the origin, as far as is known. */
@@ -47,7 +48,7 @@ final class KeyOwner {
     /** The queues and rings that the message reaches from an exchange, by the current bindings. */
     private record Route(Set<String> queues, List<ConsistentHashRouter> rings) {}
 
-    /** A ring sent the key to a destination that led to the origin, until this time. */
+    /** A destination to which a ring sent the key until this time, and from which the message reached the origin. */
     private record Past(ConsistentHashRouter ring, @Nullable Destination destination, long untilMillis) {}
 
     private final VirtualHost vhost;

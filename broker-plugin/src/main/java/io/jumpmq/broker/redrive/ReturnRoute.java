@@ -45,8 +45,8 @@ public record ReturnRoute(
     }
 
     /**
-     * Chooses the death whose queue the message returns to: the latest failure at a consumer, or else the latest death.
-     * Preferring failures skips queues that only delay retries.
+     * Chooses the {@code x-death} entry whose queue the message returns to: the latest failure at a consumer, or else
+     * the latest entry. Preferring failures skips queues in which the message only waited for a retry.
      */
     private static DeadLetter.@Nullable Death origin(Message letter, String source) {
         List<DeadLetter.Death> deaths = DeadLetter.deaths(letter).stream()

@@ -16,8 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consumes from a queue until the transfer stops or the queue cancels the consumer. Beyond the transfer's window it
- * holds at most {@link QueuePort#WINDOW_BYTES}, whatever its prefetch limit is.
+ * Supplies a {@link Transfer} by consuming from a queue, until the transfer stops or the queue cancels the consumer.
+ * Apart from the messages that the transfer has in flight, it holds at most {@link QueuePort#WINDOW_BYTES}, whatever
+ * its prefetch limit is.
  */
 public final class ConsumingSource implements Transfer.Source, Subscriber {
     private final Loop loop;

@@ -14,9 +14,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches a queue's messages as {@code basic.get} does, one whenever the transfer can send another. It is not a
- * consumer, so it works beside exclusive consumers, takes no buckets and causes no auto-delete. It ends when no message
- * is ready.
+ * Supplies a {@link Transfer} by fetching a queue's messages as {@code basic.get} does, one whenever the transfer can
+ * send another. It is not a consumer, so it works beside exclusive consumers, takes no buckets and causes no
+ * auto-delete. It ends when no message is ready.
  */
 public final class FetchingSource implements Transfer.Source {
     private final Loop loop;

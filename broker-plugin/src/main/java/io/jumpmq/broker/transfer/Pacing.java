@@ -9,8 +9,8 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import java.util.function.Function;
 
 /**
- * Applies flow control to a transfer, as to a publishing connection: by its target queues' credit and by resource
- * alarms.
+ * Applies the flow control of a publishing connection to a {@link Transfer}: it waits for its target queues' credit,
+ * and during resource alarms.
  */
 public final class Pacing {
     private static final long MAX_OVERDRAFT_BYTES = 512 << 10;

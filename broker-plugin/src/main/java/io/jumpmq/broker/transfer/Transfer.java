@@ -32,7 +32,7 @@ public final class Transfer {
     /** No further message is sent while those in flight have this footprint. */
     public static final int WINDOW_BYTES = 4 << 20;
 
-    /** Hands messages over with {@link Transfer#offer}, and keeps them until they are acknowledged. */
+    /** Supplies messages with {@link Transfer#offer}, and keeps them until they are acknowledged. */
     public interface Source {
         void start(Transfer transfer);
 
@@ -47,12 +47,12 @@ public final class Transfer {
         /**
          * Stops offering messages, and requeues those that were not transferred.
          *
-         * @param stopped to be run once that and all acknowledgements have taken effect, or the source is lost
+         * @param stopped to be run once the requeues and all acknowledgements have taken effect, or the source is lost
          */
         void stop(List<Delivery> kept, Runnable stopped);
     }
 
-    /** Sends messages, and answers each one that it has sent. */
+    /** Sends messages to their destination, and reports the outcome of each one that it has sent. */
     public interface Target {
         default void start(Transfer transfer) {}
 
@@ -69,7 +69,10 @@ public final class Transfer {
 
     /** What a target has done with a message. */
     public enum Sending {
-        /** It has sent the message, and accepts no later one unless it accepts this one. */
+        /**
+         * It has sent the message, and the next one may follow at once: if this one is refused, later ones are refused
+         * too.
+         */
         SENT,
         /** It has sent the message, and the next one must wait for the answer. */
         ALONE,
@@ -84,13 +87,13 @@ public final class Transfer {
         /** The target has refused the message, or the outcome is unknown. */
         void failed(String reason);
 
-        /** Reports a failure, from a target that knows its kind. */
+        /** As {@link #failed(String)}, for a target that knows the outcome of the publish. */
         default void failed(PublishOutcome outcome, String reason) {
             failed(reason);
         }
     }
 
-    /** The owner of a transfer. */
+    /** Receives the failures and the end of a transfer. */
     public interface Listener {
         /** A message has failed, and none is in flight. The transfer waits for {@link #retry} or {@link #stop}. */
         void failed(String reason);

@@ -240,7 +240,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aRefusedMessageWithoutANewQueueIsNotConfirmed() {
+    void aRefusedMessageThatHasBecomeUnroutableIsNotConfirmed() {
         publish(1, 0);
         changeRoute();
         answer("1a", STALE);
@@ -250,7 +250,7 @@ class RouteFenceTest implements LoopThread, RouteSource {
     }
 
     @Test
-    void aMessageIsUnroutableOnlyByACatalogFetchedAfterItsArrival() {
+    void aMessageCountsAsUnroutableOnlyAfterTheCatalogHasBeenRefreshed() {
         route = new QueuePort[0];
         publish(1, 0);
         publish(2, 0);

@@ -68,7 +68,7 @@ class CreditsTest {
     }
 
     @Test
-    void aPublisherSendsAWindowAndItsOverdraftAndIsWokenByAGrant() {
+    void aPublisherIsBlockedSlightlyBeyondTheCreditWindowAndIsWokenByAGrant() {
         assertThat(sender.fill(queue)).isEqualTo(1024 + 65);
         assertThat(queue.requests).hasSize(4);
         loop.run(queue.requests.get(0));
@@ -94,7 +94,7 @@ class CreditsTest {
     }
 
     @Test
-    void aHundredPublishersGetOneWindowForEachRoundOfGrants() {
+    void aHundredPublishersTogetherSendOnlyOneWindowEachTimeTheQueueGrantsCredit() {
         List<Sender> all = Stream.generate(Sender::new).limit(100).toList();
         all.forEach(one -> one.fill(queue));
         int sent = 0;

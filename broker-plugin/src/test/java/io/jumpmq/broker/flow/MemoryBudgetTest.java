@@ -26,7 +26,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void withLittleMemoryPagingStartsAtHalfOfIt() {
+    void withASmallLimitPagingStartsAtHalfOfTheLimit() {
         MemoryBudget small = new MemoryBudget(40 * MIB, 0, () -> {});
         small.add(20 * MIB);
         assertEquals(10 * MIB, small.keepBytes());
@@ -62,7 +62,7 @@ class MemoryBudgetTest {
 
     @ParameterizedTest
     @ValueSource(longs = {100 << 10, MIB, 5 * MIB, 100 * MIB})
-    void loadsStopBeforeTheAlarm(long outstandingBytes) {
+    void loadingPagedOutMessagesStopsBeforeItCausesAMemoryAlarm(long outstandingBytes) {
         MemoryBudget budget = new MemoryBudget(40 * MIB, 8 * MIB, () -> {});
         budget.add(10 * MIB);
 

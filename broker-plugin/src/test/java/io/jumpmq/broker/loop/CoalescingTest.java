@@ -21,7 +21,7 @@ class CoalescingTest {
     private int windowsPlain;
 
     /**
-     * Runs {@code windows} windows of rounds, with one read in each.
+     * Simulates {@code windows} measuring periods of {@link Coalescing}, with one socket read in each round.
      *
      * @param messages how many messages have arrived after a given number of nanoseconds
      * @param workNanos the duration of a round without its pause
@@ -43,7 +43,10 @@ class CoalescingTest {
         }
     }
 
-    /** The share of rounds with this pause, for a client that sends a message in each interval until its window is full. */
+    /**
+     * The share of rounds that pause for {@code wanted} nanoseconds, for a client that sends a message in each interval
+     * until {@code window} messages are unanswered.
+     */
     private double shareOf(long wanted, int messageBytes, long interval, int window) {
         int rounds = 100_000;
         int matching = 0;

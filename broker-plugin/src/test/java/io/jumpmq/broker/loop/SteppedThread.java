@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A loop's thread that runs its tasks only in {@link #runTasks}, and only collects its timers. */
+/** A fake loop thread that runs its tasks only in {@link #runTasks}. It records its timers, but does not run them. */
 public final class SteppedThread implements LoopThread {
     final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     public final List<Runnable> timers = new ArrayList<>();

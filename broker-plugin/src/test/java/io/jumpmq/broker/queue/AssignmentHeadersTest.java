@@ -15,7 +15,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code x-assignment} in the queue's core. The clock stands still, so only the log keeps the numbers rising. */
+/**
+ * Tests the {@code x-assignment} header of an elastic queue's deliveries. The clock stands still, so only the limit
+ * saved in the log keeps the numbers rising across leaders.
+ */
 class AssignmentHeadersTest {
     private final BucketLog log = new BucketLog();
     private QueueUnderTest test = start();
@@ -51,7 +54,7 @@ class AssignmentHeadersTest {
     }
 
     @Test
-    void theNumberRisesOnlyWhenTheBucketWasWithAnotherConsumer() {
+    void theAssignmentNumberRisesOnlyWhenTheBucketChangesItsConsumer() {
         join(true);
         flush();
         long first = next();
@@ -82,7 +85,7 @@ class AssignmentHeadersTest {
 
     @Test
     @Tag("slow")
-    void deliveriesWaitWhenTheSafeNumbersRunOut() {
+    void deliveriesWaitUntilMoreAssignmentNumbersAreSafelyReserved() {
         List<QueueConsumer> both = List.of(join(true), join(true));
         flush();
         long first = next();
@@ -100,7 +103,7 @@ class AssignmentHeadersTest {
     }
 
     @Test
-    void theHeadersCountAgainstTheWindowAndDoNotStayWithAnAnnotatedMessage() {
+    void theHeadersCountAgainstTheOutputWindowAndAreNotStoredWithAnAnnotatedMessage() {
         QueueConsumer consumer = join(true);
         flush();
         int window = consumer.windowBytes();

@@ -118,7 +118,7 @@ class AtLeastOnceTest {
     @EnumSource(
             value = DeathReason.class,
             names = {"REJECTED", "EXPIRED", "DELIVERY_LIMIT"
-            }) // MAXLEN is left out, because a queue with reject-publish never drops a message for its length.
+            }) // MAXLEN is left out: at-least-once needs reject-publish, which never drops the head.
     void aFailedDeadLetterIsKeptAndRetriedWhateverTheDeathReason(DeathReason reason) {
         QueueUnderTest queue = new QueueUnderTest(rules.deliveryLimit(0).messageTtl(50));
         queue.publish("a");

@@ -45,7 +45,7 @@ class BalanceTest {
     }
 
     @Test
-    void aHeldBucketDoesNotStarveTheOthers() {
+    void withFreeBalanceABucketWithUnsettledDeliveriesDoesNotStarveTheOthers() {
         QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 0));
         test.consume("c", 2);
         List.of("a1", "a2", "b1", "a3")
@@ -55,7 +55,7 @@ class BalanceTest {
     }
 
     @Test
-    void aHotBucketDoesNotStayWithOneConsumer() {
+    void withFreeBalanceAHotBucketDoesNotStayWithOneConsumer() {
         QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 1));
         for (int i = 0; i < 30; i++) {
             test.publish(Letter.of("hot").key("hot"));
@@ -74,7 +74,7 @@ class BalanceTest {
     }
 
     @Test
-    void aFreeBucketGoesToTheConsumerWithTheFewestUnsettledDeliveries() {
+    void withFreeBalanceABucketGoesToTheConsumerWithTheFewestUnsettledDeliveries() {
         QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 1));
         test.consume("busy", 0);
         List.of("x", "y").forEach(key -> test.publish(Letter.of(key).key(key)));
@@ -85,7 +85,7 @@ class BalanceTest {
     }
 
     @Test
-    void aFreeBucketAvoidsAnIdleConsumerThatIsSlow() {
+    void withFreeBalanceABucketAvoidsAnIdleConsumerThatIsSlow() {
         QueueUnderTest test = new QueueUnderTest(rules(Balance.FREE, 1));
         test.consume("fast", 0);
         test.consume("slow", 0);

@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** An elastic queue's log in memory. A load sees the log as it is at the call, and is answered when the test says so. */
+/**
+ * A fake log for an elastic queue, in memory. A load reads the log as it is at the call, but its result arrives only
+ * when the test says so.
+ */
 final class BucketLog implements MessageLog {
     final TreeMap<Long, Stored> kept = new TreeMap<>();
     final TreeMap<Long, Stored> states = new TreeMap<>();
@@ -29,7 +32,7 @@ final class BucketLog implements MessageLog {
 
     boolean stopsAtDamage;
 
-    /** Whether it serves a holding queue, which also loads in order. */
+    /** Whether loads by range of positions are allowed too, as a delayed exchange's internal queue needs. */
     boolean loadsInOrder;
 
     /** A load ends after this many messages, as if they were large. */

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Consumers resume with a new leader, and keep their unsettled deliveries. */
+/** Tests that consumers resume with a new leader, and keep their unsettled deliveries by claiming them. */
 class ClaimsTest {
     @Test
     void claimedMessagesStayWithTheirConsumerAndCountAgainstItsPrefetch() throws IOException {
@@ -187,7 +187,7 @@ class ClaimsTest {
     }
 
     @Test
-    void claimsFromBeforeTheRestartOfAnOnlyReplicaAreVoid() throws IOException {
+    void deliveriesFromBeforeTheRestartOfTheOnlyReplicaCannotBeClaimed() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.here.subscribe(1, false);
         test.here.publish(1);
@@ -249,7 +249,7 @@ class ClaimsTest {
     }
 
     @Test
-    void releasingAHoldersDeliveriesRequeuesOnlyItsOwnUnsettledOnes() throws IOException {
+    void releasingARemoteOriginsDeliveriesRequeuesOnlyItsOwnUnsettledOnes() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         Client remote = test.connect(2);
         remote.subscribe(0, false);
@@ -268,7 +268,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aSuspendedConsumerResumesAndGetsTheDeliveriesThatItsLaneLostAgain() throws IOException {
+    void aConsumerThatResumesAfterItsLaneBrokeGetsTheLostDeliveriesAgain() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of("x-single-active-consumer", true));
         Client remote = test.connect(2);
         remote.subscribe(3, false);

@@ -24,7 +24,7 @@ class DeadLetterTest {
     private static final long NOW = 1_700_000_000_999L;
 
     @Test
-    void aDeathsQueueExchangeAndRoutingKeyAreReadBackInBothProtocols() {
+    void theQueueExchangeAndRoutingKeyOfXDeathAreReadBackInBothProtocols() {
         Message basic = message(Map.of(), "60000");
         for (Message dead : List.of(basic, basic.in(Amqp10Format.INSTANCE))) {
             Message letter = DeadLetter.of(dead, DeathReason.REJECTED, "q1", "dlx", "other", 0, NOW)
@@ -211,7 +211,7 @@ class DeadLetterTest {
     }
 
     @Test
-    void aRejectedMessageClosesNoCycle() {
+    void aRejectedMessageIsNotTreatedAsADeadLetterCycle() {
         DeadLetter letter = die(dieInTurn("q1", "q2").message(), DeathReason.REJECTED, "q2");
 
         assertThat(letter.closesCycle("q1")).isFalse();

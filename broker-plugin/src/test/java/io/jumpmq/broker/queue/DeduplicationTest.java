@@ -95,7 +95,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void anIdsWindowStartsAtItsFirstMessageAndOutlastsItsConsumption() {
+    void anIdIsRememberedFromItsFirstMessageEvenAfterThatIsConsumed() {
         List.of(1, 2, 3, 2, 3).forEach(this::publish);
         test.publish("no id", "no id");
         assertThat(test.drain()).containsExactly("1", "2", "3", "no id", "no id");
@@ -145,7 +145,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void aRefusedMessageLeavesNoIdAndAFullQueueConfirmsDuplicates() {
+    void aRefusedMessagesIdIsNotRememberedAndAFullQueueConfirmsDuplicates() {
         test = new QueueUnderTest(
                 rules().maxLength(1).overflow(Overflow.REJECT_PUBLISH_DLX).deadLettering(), journal);
         test.output.hasCredit = false;
@@ -195,7 +195,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void smallIdPagesAreReplacedOnceTheMergedPageIsSafeAndAllAreDeletedWhenTheirIdsExpire() {
+    void smallLogRecordsOfIdsAreDeletedOnceTheirMergedRecordIsSafeAndAllWhenTheIdsExpire() {
         for (int id = 0; id < 3_000; id++) {
             publish(id);
             test.drain();
@@ -254,7 +254,7 @@ class DeduplicationTest {
     }
 
     @Test
-    void anUnreadableIdPageLosesOnlyItsOwnIds() {
+    void anUnreadableLogRecordOfIdsLosesOnlyItsOwnIds() {
         for (int id = 0; id < 3; id++) {
             publish(id);
             test.drain();

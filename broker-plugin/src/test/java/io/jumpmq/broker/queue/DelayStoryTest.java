@@ -31,8 +31,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Compares a delayed exchange's holding queue with a sorted set, under paging, slow loads, failed forwards, restarts
- * and jumps of the system clock.
+ * Applies random operations to the internal queue in which a delayed exchange keeps its messages, and compares it with
+ * a sorted set. They include paging, slow loads, failed forwards, restarts and jumps of the system clock.
  */
 class DelayStoryTest implements QueueOutput, DelayOutput {
     private record Pending(long dueMillis, int number) {}
@@ -48,8 +48,8 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         final Set<Pending> taken = new HashSet<>();
 
         /**
-         * The messages whose confirm from this destination is recorded in the log, which happens when they have no copy
-         * in flight. A restart must not send those again.
+         * The messages for which the log has recorded this destination's confirm. That happens once a message is in
+         * flight to no destination. A restart must not send those again.
          */
         final Set<Pending> recorded = new HashSet<>();
 
@@ -76,7 +76,10 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
         }
     }
 
-    /** A forged receipt header. With it, each published message claims that all destinations have it already. */
+    /**
+     * A forged value of the header in which the broker records the destinations that have confirmed a message. With it,
+     * each published message claims that all destinations have it already.
+     */
     private static final String FORGED = ": 0 1 2 forged";
 
     private static final Comparator<Pending> IN_ORDER =

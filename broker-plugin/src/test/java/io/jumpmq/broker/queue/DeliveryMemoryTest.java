@@ -64,7 +64,7 @@ class DeliveryMemoryTest {
     }
 
     @Test
-    void anAnnotationReachesTheNextConsumerAlthoughItsLoadPrecedesTheRewrite() {
+    void anAnnotationReachesTheNextConsumerEvenIfTheMessageIsLoadedBeforeTheLogIsUpdated() {
         Delivery delivery = deliver(Rules.plain().quorum(), BODY);
 
         test.queue.annotate(delivery, delivery.message().header().with("reason", "busy"));

@@ -53,7 +53,9 @@ final class ElasticModel {
         final long expiresAtMillis;
         boolean wasDelivered;
 
-        /** Whether its current delivery counts against no consumer any more. */
+        /**
+         * Whether its current delivery is still unsettled, but no longer counts against a consumer's prefetch limit.
+         */
         boolean isDeferred;
 
         int failures;
@@ -237,7 +239,7 @@ final class ElasticModel {
         } else if (how == Settlement.ACK) {
             acknowledged(one.item);
         } else {
-            addReady(one.item); // A rejected message leaves again as a dead letter.
+            addReady(one.item); // A rejected message stays here until the queue dead-letters it.
             if (how.isDeathOfWorker()) {
                 retries.returned(one.item, isGuilty ? Settlement.REQUEUE : Settlement.RELEASE, nowMillis);
             } else if (how != Settlement.REJECT) {

@@ -115,7 +115,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aStandbyTakesOverWithoutAReassignment() {
+    void aMembersStandbyConsumerTakesOverWithoutMovingBuckets() {
         QueueConsumer first = join("first", "m", 0, 0);
         QueueConsumer second = join("second", "m", 0, 0);
         assertThat(List.of(first.standsBy(), second.standsBy())).containsExactly(false, true);
@@ -213,7 +213,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aCreditDrainWaitsForTheMembersLoad() {
+    void anAmqp10DrainWaitsUntilTheMembersPagedOutMessagesAreLoaded() {
         publish("k", "1");
         test.queue.pageOut(0);
         QueueConsumer consumer = test.consumeLimited("c");
@@ -237,7 +237,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void stoppingAtDamageStopsOnlyItsBucketUntilAPurge() {
+    void anUnreadableMessageThatMustNotBeSkippedStopsOnlyItsBucketUntilAPurge() {
         publish("k", "1", "2", "3");
         publish("other", "4");
         test.queue.pageOut(0);
@@ -322,7 +322,7 @@ class ElasticQueueTest {
     }
 
     @Test
-    void aBucketIsCrowdedOnlyWhileItGetsNearlyAllMessages() {
+    void aBucketIsReportedAsCrowdedOnlyWhileItGetsNearlyAllMessages() {
         IntStream.range(0, 1_000).forEach(i -> publish(i % 20 == 0 ? "k" + i : "hot", ""));
         int bucket = snapshot().locate("hot".getBytes(UTF_8)).number();
         assertThat(test.output.events).containsExactly(new QueueEvent.Crowded(bucket, "routing key", false));

@@ -110,8 +110,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private int nextId;
 
     /**
-     * Adds the message being published to the model. That is deferred because a page of deduplication ids may take a
-     * position first, so the message's position is not known in advance.
+     * Adds the message being published to the model. That is deferred because a log record of deduplication ids may
+     * take a position first, so the message's position is not known in advance.
      */
     private Runnable arriving = () -> {};
 
@@ -281,7 +281,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
 
     @Override
     public void wantsCredit(QueueConsumer consumer) {
-        // Credit comes at random.
+        // The test grants credit at random, and not on request.
     }
 
     @Override
@@ -289,7 +289,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         counts.add("drains");
     }
 
-    /** Does what the queue's runtime does after each call, and checks the invariants that hold between calls. */
+    /** Does what the broker does after each call to a queue, and checks the invariants that hold between calls. */
     private void afterCall(String step) {
         trace(step);
         confirmDeadLetters();
@@ -598,7 +598,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
      * @param newcomer the id of the member that a preview calls {@code amq.new-1}
      */
     private void requireOwners(Assignment expected, String newcomer, String rule) {
-        // With auto, any call may end a round and move buckets, and a stalled member gets none.
+        // With x-balance=auto, any call may move buckets, and a stalled member gets none.
         boolean isAuto = model.settings.balance() == Balance.AUTO;
         Assignment wanted = isAuto ? expected.withoutOverrides() : expected;
         Assignment actual = isAuto ? assignment.withoutOverrides() : assignment;
@@ -671,8 +671,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     // Leaders.
 
     /**
-     * Replaces the leader by a planned move or a crash. A move keeps everything. A crash loses transient messages, the
-     * log's tail, an acknowledgement and some consumers.
+     * Replaces the leader by a leader transfer or a crash. A transfer keeps everything. A crash loses transient
+     * messages, the log's last entries, an acknowledgement and some consumers.
      */
     private void changeLeader() {
         boolean isMove = random.nextBoolean();

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
-/** An elastic queue's core with Zipf-distributed keys and simulated consumers. The seed is 1, or {@code -Dseed}. */
+/** Simulates consumers of an elastic queue whose keys follow a Zipf distribution. The seed is 1, or {@code -Dseed}. */
 final class KeyedWorkers implements ConsumerEndpoint {
     private static final int KEYS = 100_000;
 
@@ -78,8 +78,9 @@ final class KeyedWorkers implements ConsumerEndpoint {
     }
 
     /**
-     * Twelve consumers work off a backlog, the last of them at half speed. Returns the time divided by the ideal time,
-     * in which either all work throughout, or a fast one works on the largest bucket throughout.
+     * Lets twelve consumers work off a backlog, the last of them at half speed. Returns the time taken divided by the
+     * ideal time. The ideal is the longer of two times: all consumers working without a break, and a fast consumer
+     * working off the largest bucket.
      */
     double drain(int messages, int prefetch) {
         for (int i = 0; i < messages; i++) {

@@ -104,7 +104,7 @@ class LagTest {
     }
 
     @Test
-    void aMessageThatHangsInOneThreadDoesNotCostItsMemberTheOtherBuckets() {
+    void aMemberKeepsItsOtherBucketsWhileAMessageHangsInOneOfItsThreads() {
         joinWorking("a");
         joinWorking("b");
         run(30, bad -> {});

@@ -52,7 +52,7 @@ final class Letter {
         return this;
     }
 
-    /** Also sets all properties that a queue does not act on. */
+    /** Also sets every property that does not affect the queue. */
     Letter crowded() {
         crowded = true;
         return this;

@@ -68,7 +68,7 @@ class MessageQueueModelTest {
     /** Runs some 100,000 steps, on queues with many different settings. */
     @Test
     void queueBehavesAsItsModel() {
-        // One generator serves all runs, because the first draws of neighbouring seeds are alike.
+        // One generator serves all runs, because generators with consecutive seeds start with similar values.
         Random natures = new Random(20_261_120);
         for (int i = 0; i < NATURES; i++) {
             QueueSettings nature = nature(natures);

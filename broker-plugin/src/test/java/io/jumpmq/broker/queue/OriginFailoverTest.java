@@ -25,7 +25,10 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Tests what an origin confirms, resends and claims when leaders on its own node replace each other. */
+/**
+ * Tests what an origin confirms, resends and keeps of its unsettled deliveries when the queue's leader changes. All
+ * leaders run on the origin's own node.
+ */
 class OriginFailoverTest {
     private final LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
     private final QueueRecord queue = test.node.vhost().requireQueue("q");
@@ -130,7 +133,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void aCheckpointDoesNotCoverALaterAcknowledgement() {
+    void anAckIsNotReportedAsSafeJustBecauseAnEarlierOneIs() {
         holdTwo();
         test.withholdSafety(true);
         commit("1");
@@ -194,7 +197,7 @@ class OriginFailoverTest {
     }
 
     @Test
-    void aConsumerOutlivesItsLaneAndAChangeOfTheLeadingReplica() {
+    void aConsumerSurvivesABrokenLaneAndAChangeOfTheLeadingReplica() {
         holdTwo();
         test.run(() -> port.laneLost(test.loop(), queue.site().node().node()));
         test.node.advance(100);

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PagingTest {
     private static final long NOW = 1_000_000;
 
-    /** A log that loads when a test says so. */
+    /** A fake log whose loads finish only when the test says so. */
     static final class PagingLog implements MessageLog {
         final TreeMap<Long, LogListener.Stored> kept = new TreeMap<>();
         final ArrayDeque<Runnable> loads = new ArrayDeque<>();
@@ -328,7 +328,7 @@ class PagingTest {
     }
 
     @Test
-    void aQueueThatOnlyGrowsKeepsJustItsHeadInMemory() {
+    void aQueueWithoutConsumersKeepsOnlyItsFirstMessagesInMemory() {
         assertThat(heldOfTenLarge(queue, true)).isEqualTo(2);
         for (long position = 0; position < 10; position++) {
             assertThat(queue.awaitsLoad(false, NOW)).isEqualTo(position >= 2);

@@ -115,7 +115,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void aPlainQueuesUnacknowledgedHeadIsListedAndSkipped() {
+    void aPlainQueuesOldestUnacknowledgedMessageIsListedAsStuckAndCanBeSkipped() {
         test = new QueueUnderTest(Rules.plain());
         List.of("bad", "later").forEach(this::publish);
         test.queue.get(false, test.now);
@@ -239,7 +239,7 @@ class ParkedKeysTest {
     }
 
     @Test
-    void pagedOutMessagesCountOnlyInWaitingAtMostUntilTheirKeysAreRead() {
+    void pagedOutMessagesCountOnlyInAStuckKeysUpperBoundUntilTheirKeysAreRead() {
         start(16, Balance.KEYS, RETRY);
         List.of("bad", "bad", "bad").forEach(this::publish);
         Delivery first = next();

@@ -23,7 +23,7 @@ final class QueueModel implements QueueSubject {
     enum Place {
         READY,
         HELD,
-        /** Handed over as a dead letter that is not safe yet. */
+        /** Sent to the dead-letter exchange, but not yet safe there. */
         DEAD,
         GONE
     }
@@ -519,7 +519,7 @@ final class QueueModel implements QueueSubject {
         events.add("c" + client.number + " gets " + item);
     }
 
-    /** Consumers that have capacity again join the end of the line. */
+    /** Consumers that have capacity again join the end of the round-robin order. */
     private void lineUp() {
         if (challenger() != null && heldBy(active) == 0) {
             active.inLine = false;

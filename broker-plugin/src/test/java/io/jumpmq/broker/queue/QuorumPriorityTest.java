@@ -101,7 +101,7 @@ class QuorumPriorityTest {
     }
 
     @Test
-    void atAStopNormalMessagesThatUrgentOnesOvertookAreNotMarkedAsDelivered() {
+    void aShutdownDoesNotMarkNormalMessagesAsDeliveredBecauseUrgentOnesOvertookThem() {
         publish("n1 n2 u1 u2");
         test.acknowledge(fetch());
         assertThat(test.queue.noteSeen()).isEqualTo(-1);

@@ -8,7 +8,7 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A broker that records its queue's calls. */
+/** A fake {@link QueueOutput} that records the queue's calls. */
 final class RecordingOutput implements QueueOutput {
     /** {@code "body reason"} for each dead letter. */
     final List<String> deadLetters = new ArrayList<>();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With replicas, a confirm means that the message is safe, or that a consumer has taken it for good. */
+/** Tests that a replicated queue confirms a message only once it is safe, or a consumer has acknowledged it. */
 class ReplicatedConfirmsTest {
     @Test
     void anAcknowledgedMessageIsConfirmedBeforeItIsSafeButARejectedOneIsNot() throws IOException {

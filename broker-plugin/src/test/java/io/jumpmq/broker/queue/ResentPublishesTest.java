@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leader takes each numbered publish at most once. */
+/** Tests that a leader enqueues a publish at most once, however often its origin resends it. */
 class ResentPublishesTest {
     private static final Map<String, Object> TWO_AT_MOST = Map.of("x-max-length", 2, "x-overflow", "reject-publish");
 
     @Test
-    void aNewLeaderEnqueuesOnlyWhatIsAboveTheLastStamp() throws IOException {
+    void aNewLeaderEnqueuesOnlyPublishesNumberedAboveTheOriginsLastStamp() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.here.resendFrom = test.leader().nextPosition();
         test.here.publish(1, 2, 3);

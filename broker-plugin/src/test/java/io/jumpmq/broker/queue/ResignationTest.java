@@ -21,7 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** A leader that resigns or is abandoned. */
+/** Tests a leader that stops: it resigns for a leader transfer, or is abandoned because another node may lead. */
 class ResignationTest {
     @Test
     void aResignedLeaderRefusesAllWorkAndLeavesItsLogAlone() throws IOException {
@@ -125,7 +125,7 @@ class ResignationTest {
     }
 
     @Test
-    void whenResumedWaitsForEveryLoopOfEveryConnectedNode() throws IOException {
+    void theWaitForResumptionsEndsOnlyWhenEveryLoopOfEveryConnectedNodeHasResumed() throws IOException {
         LeaderUnderTest test = new LeaderUnderTest(Map.of());
         NodeId other = new NodeId(new UUID(1, 2));
         test.leaders.connected.add(other);

@@ -19,12 +19,15 @@ final class RetryModel {
     private record Wait(Item item, long dueMillis) {}
 
     /**
-     * A delivery of a message that is suspected of crashing workers. Its consumer gets nothing else until {@code
-     * untilMillis}.
+     * A delivery of a message that is suspected of crashing workers (a suspect). Its consumer gets nothing else until
+     * {@code untilMillis}.
      */
     private record Trial(Item item, long untilMillis) {}
 
-    /** The messages that are suspected of crashing workers, each with the round of its next trial. */
+    /**
+     * The messages that are suspected of crashing workers, each with the round of its next trial, counted from 0. See
+     * {@code Suspects}.
+     */
     private final Map<Item, Integer> suspects = new HashMap<>();
 
     private final Map<QueueConsumer, Trial> trials = new HashMap<>();
@@ -70,7 +73,7 @@ final class RetryModel {
         }
     }
 
-    /** Ends a delivery's trial, and returns whether the message has failed by the death of its worker. */
+    /** Ends a delivery's trial, and returns whether the message counts as the cause of its worker's death. */
     boolean endTrial(Unsettled one, Settlement how, long nowMillis) {
         Item item = one.item();
         Trial trial = trials.get(one.consumer());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A queue whose log holds messages back, with a clock that the test moves and a disk that flushes when it is told to. */
+/** Tests write-behind, with a clock that the test advances and a disk that flushes only when the test says so. */
 class WriteBehindLogTest {
     /** With this many unconfirmed messages, a publisher's messages may be held back for the longest time. */
     private static final int MANY = 1_000;
@@ -268,7 +268,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void largeMessagesWaitLongerButOnlyWithSeveralUnconfirmed() {
+    void largeMessagesAreHeldBackLongerButOnlyIfSeveralAreUnconfirmed() {
         String large = "x".repeat(1 << 20);
         learn(30, 0);
         publish("small", MANY);
@@ -283,7 +283,7 @@ class WriteBehindLogTest {
     }
 
     @Test
-    void aStopWritesAllHeldMessages() {
+    void stoppingWriteBehindWritesAllHeldMessagesAndHoldsNoMore() {
         learn(0, 0);
         publish("a", MANY);
         log.stop();

@@ -7,9 +7,9 @@ import java.util.List;
 /** Takes the messages that leave a queue for an exchange: dead letters, or delayed messages that are due. */
 public interface ForwardOutput {
     /**
-     * A message as it is published, and its targets.
+     * A message as it is published to the exchange, and the queues that it is routed to.
      *
-     * @param targets without duplicates. An unroutable message has one placeholder target
+     * @param targets the queues, without duplicates. An unroutable message has one placeholder target
      */
     record Route(Message message, List<Target> targets) {}
 
@@ -18,7 +18,10 @@ public interface ForwardOutput {
         /** Identifies the destination on every node, and after a restart. */
         long id();
 
-        /** Whether this target has no credit although others may have. If so, a {@code MessageQueue.tick} follows. */
+        /**
+         * Whether this target has no credit, although other targets may have some. If so, {@code MessageQueue.tick} is
+         * called when it gets credit.
+         */
         default boolean isStalled() {
             return false;
         }
@@ -26,7 +29,10 @@ public interface ForwardOutput {
         void send(Message message, Answer answer);
     }
 
-    /** Receives a target's result once, after the queue's own call has ended. */
+    /**
+     * Receives the result of sending to one target. It is called once, and never while the queue is in the middle of
+     * its work.
+     */
     interface Answer {
         void answered(Result result, long nowMillis);
     }

@@ -11,12 +11,13 @@ import java.util.ArrayDeque;
  *
  * <ul>
  * <li>A held message does not expire. Its TTL starts when the gate releases it.
- * <li>Held messages do not count towards a length limit. Nor does the backlog that they leave behind, while consumers
- *     work it off. When held messages alone exceed a limit, the gate {@linkplain #isFull is full}.
+ * <li>Held messages do not count towards a length limit. After their release, the backlog may exceed the limit by that
+ *     amount until consumers have worked it off. When held messages alone exceed a limit, the gate {@linkplain #isFull
+ *     is full}.
  * </ul>
  */
 public final class Gate {
-    /** Beyond this number of releases the two oldest are merged, which can only lengthen a TTL. */
+    /** The most releases that are remembered. Beyond that, the two oldest are merged, which can only lengthen a TTL. */
     private static final int MAX_RELEASES = 100;
 
     /** The gate released the positions from {@code first} to below {@code end} at this time. */
@@ -31,8 +32,8 @@ public final class Gate {
     private QueueLimits limits;
     private long position = Backlog.NO_GATE;
 
-    // The part of the backlog that the length limits ignore. It grows only behind the gate, and shrinks with the
-    // backlog.
+    // The part of the backlog that the length limits ignore. It grows with each message that the gate holds back, and
+    // never exceeds the backlog.
     private long exemptCount;
     private long exemptBytes;
 
@@ -61,9 +62,10 @@ public final class Gate {
     }
 
     /**
-     * Holds the messages from this position on, and releases the earlier ones. It delivers nothing: a tick must follow.
+     * Holds back the messages from position {@code next} on, and releases the earlier ones. It delivers nothing, so
+     * {@code MessageQueue.tick} must be called afterwards.
      *
-     * @param oldestPosition no ready or unsettled message has a lower position
+     * @param oldestPosition a lower bound for the positions of the ready and unsettled messages
      */
     public void moveTo(long next, long oldestPosition, long nowMillis) {
         long first = position;
@@ -89,8 +91,8 @@ public final class Gate {
     }
 
     /**
-     * Restarts a released message's TTL from the time of its release, since the log stores only the expiry from its
-     * arrival. A TTL of 0 lasts for the tick that follows the release.
+     * Restarts a released message's TTL from the time of its release. The log stores only the expiry that was computed
+     * on arrival. A TTL of 0 counts as 1 ms, so that the message can be delivered right after the release.
      */
     private void restartTtl(QueueEntry entry) {
         if (!releases.isEmpty() && entry.expiresAtMillis() != QueueEntry.NEVER) {
@@ -134,7 +136,10 @@ public final class Gate {
                 ready.count() - exemptCount + addedCount, ready.bytes() - exemptBytes + addedBytes);
     }
 
-    /** Whether the queue must drop its head. If it overflows after the released messages have left, the exemption ends. */
+    /**
+     * Whether the queue must drop its oldest message. If it overflows after all released messages have left, the whole
+     * backlog counts towards the length limits again.
+     */
     public boolean requiresDrop() {
         shrinkExemption();
         if (!limits.requireDrop(ready.count() - exemptCount, ready.bytes() - exemptBytes)) {

@@ -6,9 +6,10 @@ import java.util.TreeMap;
 /**
  * The positions of the messages that a {@link PagedSequence} has paged out, as ranges.
  *
- * <p>Messages that have never left the sequence share one range, the <i>tail</i>: within it, the log has no other ready
- * message of the same priorities. Requeued messages may be interleaved with others, such as unacknowledged ones. They
- * are recorded in <i>runs</i>, which are exact ranges that exclude those others. All runs precede the tail.
+ * <p>Messages that have never been delivered share one range, the <i>tail</i>. Every ready message of the sequence's
+ * priorities that the log has in that range is paged out. Requeued messages may lie between messages that are not paged
+ * out, such as unacknowledged ones. So they are recorded in <i>runs</i>: ranges of consecutive positions that are all
+ * paged out. All runs precede the tail.
  */
 final class PagedPositions {
     /** The value of {@link #first} when nothing is paged out. */
@@ -93,8 +94,8 @@ final class PagedPositions {
     }
 
     /**
-     * Turns the tail into a run. This is needed when a later message leaves the sequence, since that message may
-     * return.
+     * Turns the tail into a run. Call it when a message after the tail is delivered: that message may be requeued, and
+     * the tail must not grow over it.
      */
     void closeTail() {
         if (tailFirst != NONE) {

@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages in the order of their positions, each either in memory or paged out to the log. A queue has one sequence for each priority,
- * and one for dead letters that wait.
+ * Messages in the order of their positions, each either in memory or paged out to the log. A queue has one sequence for
+ * each priority, and one for dead letters that wait.
  *
- * <p>Messages leave at the head, unless they are claimed. Publishing and taking cost O(1); a message that returns or is loaded costs O(log n) of those in
- * memory. At most one load is in flight.
+ * <p>Messages normally leave at the head; {@link #remove} takes one from any place. Publishing and taking cost O(1).
+ * Inserting a requeued or loaded message costs O(log n), for n messages in memory. At most one load is in flight.
  */
 public final class PagedSequence {
     /**
@@ -35,13 +35,13 @@ public final class PagedSequence {
     private final Priorities priorities;
     private final QueueStorage storage;
 
-    /** The totals, which the sequences of one backlog share. */
+    /** The number and size of the messages in all sequences of the backlog. */
     private final Sum total;
 
-    /** The messages in memory that were appended after all paged-out ones. */
+    /** The newly published messages in memory. They follow all paged-out ones. */
     private final EntryLine published = new EntryLine();
 
-    /** All other messages in memory. */
+    /** All other messages in memory, such as requeued and loaded ones. */
     private final PriorityQueue<QueueEntry> inserted =
             new PriorityQueue<>(1, (left, right) -> Long.compare(left.position(), right.position()));
 
@@ -58,7 +58,7 @@ public final class PagedSequence {
 
     /**
      * Up to this position, the log may have messages of these priorities that are not in this sequence. So paged-out
-     * positions up to it are recorded exactly.
+     * positions up to it are recorded one by one, and not as part of a wide range.
      */
     private long exactUpTo;
 
@@ -72,8 +72,8 @@ public final class PagedSequence {
     long seen = -1;
 
     /**
-     * @param ticket identifies this sequence's loads
-     * @param priorities selects its messages in the log
+     * @param ticket the id of this sequence in load requests
+     * @param priorities the priorities of the messages that it loads from the log
      */
     public PagedSequence(int ticket, Priorities priorities, QueueStorage storage, Sum total) {
         this.ticket = ticket;
@@ -92,7 +92,7 @@ public final class PagedSequence {
         return pager.count();
     }
 
-    // In and out.
+    // Adding and removing messages.
 
     /** Adds a message that was published after all others. */
     void append(QueueEntry entry) {
@@ -101,7 +101,10 @@ public final class PagedSequence {
         countHeld(1, entry);
     }
 
-    /** Adds a message that precedes all that were appended and are still here. Without its body, it is paged out. */
+    /**
+     * Adds a message, such as a requeued one, that precedes all newly published messages in the sequence. If its body
+     * is not in memory, it is paged out.
+     */
     public void insert(QueueEntry entry) {
         total.add(1, entry.bodyBytes());
         if (entry.hasBody()) {
@@ -111,7 +114,10 @@ public final class PagedSequence {
         }
     }
 
-    /** As {@link #insert}, for a message that another pager of this backlog has paged out. */
+    /**
+     * As {@link #insert}, for a message that is already paged out, and was counted by another {@link Pager} of this
+     * backlog.
+     */
     void insertPagedOut(long position, Pager from, int bodyBytes, boolean isPersistent) {
         if (position < positions.first()) {
             pagedOutExpiresAtMillis = UNKNOWN;
@@ -168,7 +174,8 @@ public final class PagedSequence {
     }
 
     /**
-     * Removes a message that is in memory. Appended messages in front of it are treated as if they had been requeued.
+     * Removes a message that is in memory. Newly published messages in front of it move to {@link #inserted}, as if
+     * they had been requeued.
      */
     private @Nullable QueueEntry removeHeld(long position) {
         while (!published.isEmpty() && published.head().position() <= position) {
@@ -276,8 +283,9 @@ public final class PagedSequence {
     }
 
     /**
-     * Pages out new messages at once if more is paged out in front of them than the queue may keep. They would not stay until their turn,
-     * and meanwhile the collector would copy them to the old generation.
+     * Pages out new messages at once if the paged-out messages in front of them exceed the queue's memory allowance.
+     * They would be paged out before their delivery anyway, and until then the garbage collector would copy them to the
+     * old generation.
      */
     void pageOutDistant() {
         if (pager.count() > 0 && pager.count() * pager.messageBytes() > storage.keepBytes()) {
@@ -285,7 +293,10 @@ public final class PagedSequence {
         }
     }
 
-    /** Pages out the published messages behind the first {@code headBytes}. Loaded and returned messages stay. */
+    /**
+     * Pages out the newly published messages after the first {@code headBytes}. Loaded and requeued messages stay in
+     * memory.
+     */
     void pageOutTail(long headBytes) {
         if (heldBytes > headBytes) {
             while (pager.count() == 0 && insertedBytes <= headBytes && !published.isEmpty()) {
@@ -332,7 +343,7 @@ public final class PagedSequence {
 
     // Loading.
 
-    /** Whether it delivers nothing more, because the next message cannot be read. */
+    /** Whether deliveries from this sequence have stopped, because the next message cannot be read. */
     public boolean isStopped() {
         return pager.isStopped();
     }
@@ -374,12 +385,17 @@ public final class PagedSequence {
         }
     }
 
-    /** Memory has been released: a load that was refused may be tried again. */
+    /**
+     * Allows another attempt to load paged-out messages, because memory has been released since the last was refused.
+     */
     void resume() {
         pager.resume();
     }
 
-    /** Takes the log's answer. It is discarded if the sequence was purged, or earlier messages were paged out meanwhile. */
+    /**
+     * Receives loaded messages from the log. They are discarded if the sequence was purged, or earlier messages were
+     * paged out meanwhile.
+     */
     public void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
         load = null;
@@ -387,7 +403,7 @@ public final class PagedSequence {
         if (asked.first != positions.first()) {
             return;
         }
-        long last = Math.min(asked.last, positions.endOfFirst()); // A claim may have split the range.
+        long last = Math.min(asked.last, positions.endOfFirst()); // remove() may have split the range.
         long reached = -1;
         for (LogListener.Stored stored : loaded.messages()) {
             reached = Math.max(reached, stored.position());

@@ -12,9 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a set of messages out of memory and back. It counts them and their bytes, reserves memory for loads and
- * interprets the log's answers. The backlog that owns it remembers the positions, and chooses which to load. At most
- * one load is in flight.
+ * Moves a set of messages out of memory and back. It counts them and their bytes, reserves memory for loading them, and
+ * interprets the log's results. The backlog that owns this pager remembers the positions, and chooses which messages to
+ * load. At most one load is in flight.
  */
 public final class Pager {
     /** The most that one load reads for one consumer, unless a single message is larger. */
@@ -51,8 +51,8 @@ public final class Pager {
     private volatile boolean isStopped;
 
     /**
-     * @param ticket identifies its loads
-     * @param total the owner's messages, in memory or paged out
+     * @param ticket the id of this pager in load requests
+     * @param total the number and size of the backlog's messages, in memory or paged out
      */
     public Pager(int ticket, QueueStorage storage, Sum total) {
         this.ticket = ticket;
@@ -81,7 +81,7 @@ public final class Pager {
         storage.pageOut(entry, pagedOut);
     }
 
-    /** Takes a paged-out message from a pager with the same total. */
+    /** Moves a paged-out message from the counts of another pager of the same backlog to this pager's. */
     void takeOver(Pager from, int bodyBytes, boolean isPersistent) {
         headerBytes = Math.max(headerBytes, from.headerBytes);
         storage.countPagedOut(-1, -bodyBytes, isPersistent, from.pagedOut);
@@ -112,7 +112,7 @@ public final class Pager {
         headerBytes += (entry.headerBytes() - headerBytes) / 8;
     }
 
-    /** Gives up a message that the log cannot supply. */
+    /** Removes a message from the counts, because the log cannot supply it. */
     public void skip(int bodyBytes) {
         total.add(-1, -bodyBytes);
         storage.unreadable(bodyBytes, pagedOut);
@@ -137,7 +137,7 @@ public final class Pager {
         isStopped = false;
     }
 
-    /** Notes that the owner has stopped in front of an unreadable message. */
+    /** Notes that deliveries have stopped at an unreadable message. */
     public void stop() {
         isStopped = true;
     }
@@ -187,7 +187,10 @@ public final class Pager {
         storage.log().load(positions, (int) Math.min(Integer.MAX_VALUE, reservedBytes), ticket);
     }
 
-    /** Ends a load of positions. Returns a page for each that the log has reached, in the order of the request. */
+    /**
+     * Ends a {@link #load(long[])}. Returns one result for each position that the log got to before its size limit, in
+     * the order of the request.
+     */
     public List<Page> pages(LogListener.Loaded loaded) {
         Map<Long, Page> answers = new HashMap<>();
         for (LogListener.Stored one : loaded.messages()) {
@@ -208,7 +211,7 @@ public final class Pager {
         return pages;
     }
 
-    /** Releases the reservation. */
+    /** Ends a load, and releases the memory that was reserved for it. */
     public void endLoad() {
         isLoading = false;
         requested = NO_POSITIONS;

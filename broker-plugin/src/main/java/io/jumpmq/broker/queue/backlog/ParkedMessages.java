@@ -6,7 +6,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/** A plain queue's messages that wait for a retry. Each returns to its sequence as it is, in memory or paged out. */
+/**
+ * A plain queue's messages that wait for a delayed retry. When its delay ends, each returns to the {@link
+ * PagedSequence} of its priority, without being loaded if it is paged out.
+ */
 final class ParkedMessages {
     private record PagedOut(int priority, int bodyBytes, boolean isPersistent) {}
 

@@ -16,13 +16,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue's ready messages, in one {@link PagedSequence} for each priority, and the choice of the next one.
  *
- * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and urgent, and the rules of
- * RabbitMQ 4.2:
+ * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and urgent, and the
+ * rules of RabbitMQ 4.2:
  *
  * <ol>
- *   <li>Requeued messages go first, the oldest first.
- *   <li>Two of three turns go to the urgent messages.
- *   <li>The third goes to the older head. So normal messages are never starved, and never pass an urgent one.
+ * <li>Requeued messages go first, the oldest first.
+ * <li>Two of every three deliveries are urgent messages.
+ * <li>The third is the oldest message of either priority. So normal messages are never starved, and never overtake an
+ *     urgent one.
  * </ol>
  */
 public final class PriorityBacklog implements Backlog {
@@ -43,13 +44,16 @@ public final class PriorityBacklog implements Backlog {
     /** The messages that wait for a retry; null until there has been one. */
     private @Nullable ParkedMessages parked;
 
-    /** No level above this one has messages. */
+    /** The index in {@link #byLevel} above which no sequence has messages. */
     private int top;
 
     private int turn;
     private long gate = NO_GATE;
 
-    /** The last position of an urgent message that is redelivered although the log has no delivery count for it. */
+    /**
+     * The highest position of an urgent message that was requeued without a rise of its delivery count, so that the log
+     * does not show that it was delivered.
+     */
     private long uncountedReturn = -1;
 
     public PriorityBacklog(QueueSettings settings, QueueStorage storage) {
@@ -122,7 +126,7 @@ public final class PriorityBacklog implements Backlog {
         return total.count() > 0 && !isGated(next().headPosition());
     }
 
-    // In and out.
+    // Adding and removing messages.
 
     @Override
     public QueueEntry newEntry(
@@ -225,7 +229,10 @@ public final class PriorityBacklog implements Backlog {
         }
     }
 
-    /** The sequence that delivers next. Only this one reads ahead, because two would push each other out of memory. */
+    /**
+     * The sequence that delivers next. Only this one loads messages in advance, because two sequences would push each
+     * other's messages out of memory.
+     */
     public PagedSequence next() {
         PagedSequence next = nextByPriority();
         for (int level = top; gate != NO_GATE && level >= 0 && isGated(next.headPosition()); level--) {

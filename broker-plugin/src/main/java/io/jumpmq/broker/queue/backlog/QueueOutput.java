@@ -5,10 +5,11 @@ import io.jumpmq.metrics.QueueEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a queue's core needs from its broker. The methods are called on the queue's loop in the middle of its work, so
- * they must not call the queue back before its own call has ended.
+ * What a {@code MessageQueue} needs from its broker. The methods are called on the queue's loop in the middle of the
+ * queue's work, so they must not call back into the queue.
  *
- * <p>As a {@link ForwardOutput} it takes the dead letters. The log keeps each original until its dead letter is safe.
+ * <p>As a {@link ForwardOutput} it receives the dead letters. The log keeps each original until its dead letter is
+ * safe.
  */
 public interface QueueOutput extends ForwardOutput {
     /** The delivery limit of a quorum queue for which neither an argument nor a policy sets one; {@link Integer#MAX_VALUE}: none. */
@@ -16,7 +17,7 @@ public interface QueueOutput extends ForwardOutput {
         return Integer.MAX_VALUE;
     }
 
-    /** Whether the queue is replicated, so that another leader may replace this one without its knowledge. */
+    /** Whether the queue is replicated, so that this leader may be replaced before it learns of that. */
     default boolean isReplicated() {
         return false;
     }
@@ -31,11 +32,11 @@ public interface QueueOutput extends ForwardOutput {
     default void discardedDuplicate() {}
 
     /**
-     * Reserves memory for a load from the log. If that is refused, {@code MessageQueue.tick} is called once memory has
-     * been released.
+     * Reserves memory for loading paged-out messages. If that is refused, {@code MessageQueue.tick} is called once
+     * memory has been released.
      *
-     * @param outstandingBytes the memory that the queue cannot page out, plus the size of the next message; 0 if the
-     *     load will not increase that memory
+     * @param outstandingBytes the memory that the queue cannot page out, such as unsettled deliveries, plus the size of
+     *     the next message; 0 if the loaded messages will not stay in such memory
      */
     default boolean reserve(long bytes, long outstandingBytes) {
         return true;
@@ -66,8 +67,8 @@ public interface QueueOutput extends ForwardOutput {
     default void wake() {}
 
     /**
-     * The queue has become unused and should be deleted. This is called once each time, and the queue keeps working
-     * until it is deleted.
+     * Reports that the queue has become unused and should be deleted. It is called once each time that this happens,
+     * and the queue keeps working until it is deleted.
      */
     void unused(UnusedReason reason);
 }

@@ -32,7 +32,7 @@ public final class QueueStorage {
     /** The confirms that wait for the log, in the order of their positions. */
     private final ArrayDeque<PendingConfirm> becomingDurable = new ArrayDeque<>(0);
 
-    /** The paged-out messages of all pagers. */
+    /** The number and size of all the queue's paged-out messages. */
     public final Sum pagedOut = new Sum();
 
     /** The persistent messages, paged-out ones included. */
@@ -131,12 +131,15 @@ public final class QueueStorage {
         }
     }
 
-    /** Sets the listener that receives the highest position before the log deletes messages, or marks one as dead. */
+    /**
+     * Sets a listener that is called before the log deletes messages or marks one as dead. It receives the highest
+     * affected position.
+     */
     public void beforeRemoval(LongConsumer listener) {
         beforeRemoval = listener;
     }
 
-    /** Sets the listener that receives each message that comes back from the log. */
+    /** Sets a listener that receives each message that is loaded from the log. */
     void afterLoad(Consumer<QueueEntry> listener) {
         afterLoad = listener;
     }
@@ -293,8 +296,9 @@ public final class QueueStorage {
     }
 
     /**
-     * Deletes a message that was purged, dropped or dead-lettered. In a replicated queue, its confirm waits until the
-     * deletion is safe: a deposed leader must not confirm a message that its successor would have kept.
+     * Deletes a message that was purged, dropped or dead-lettered. In a replicated queue, its publisher confirm waits
+     * until the deletion is safe. This leader may have been replaced without knowing it, and must not confirm a message
+     * that the new leader lacks and would have kept.
      */
     public void discard(QueueEntry entry) {
         delete(entry);
@@ -331,7 +335,7 @@ public final class QueueStorage {
         }
     }
 
-    // Paged-out messages. Each call also updates {@code part}, the sum of one pager.
+    // Paged-out messages. Each call also updates {@code part}, the counts of the calling Pager.
 
     /** Counts a message as paged out, and appends it to the log if it is not there yet. */
     void pageOut(QueueEntry entry, Sum.PagedOut part) {

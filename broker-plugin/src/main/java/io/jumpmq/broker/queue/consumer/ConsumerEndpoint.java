@@ -6,8 +6,8 @@ import io.jumpmq.broker.queue.port.Subscriber;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The channel behind a consumer, as its queue sees it. The methods are called on the queue's loop in the middle of its
- * work, so they must not call the queue back before its own call has ended.
+ * The channel of a consumer, as its queue sees it. The methods are called on the queue's loop in the middle of the
+ * queue's work, so they must not call back into the queue.
  */
 public interface ConsumerEndpoint {
     /** Delivers a message. Unless the consumer uses automatic acknowledgement, the channel must settle it. */

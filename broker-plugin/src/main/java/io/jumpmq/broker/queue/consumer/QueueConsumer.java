@@ -8,19 +8,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * A consumer of one queue, with its flow control. After {@code MessageQueue.add}, only the queue's loop changes it.
  *
- * <p>Its prefetch limit, its output window and its credit ({@link #needsCredit}) can each block it. A blocked consumer
- * loses its turn, and rejoins at the end when it is unblocked.
+ * <p>Three limits can block it: its prefetch limit; its <i>output window</i>, which bounds the delivered bytes that its
+ * connection has not yet written to the socket; and its credit ({@link #needsCredit}). A blocked consumer leaves the
+ * round-robin order, and rejoins at the end when it is unblocked.
  */
 public final class QueueConsumer {
     /** A group of consumers that a dispatcher treats as one. */
     public interface Member {}
 
-    /** A window so negative that reports of written bytes cannot make it positive again. */
+    /**
+     * An output window so negative that reports of written bytes cannot make it positive again. It blocks a suspended
+     * consumer.
+     */
     private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
 
     /**
-     * A connection reports written bytes in steps of this size, so fewer unreported bytes may already have been
-     * written.
+     * A connection reports written bytes only once this many have accumulated, so fewer may be written but not yet
+     * reported.
      */
     private static final int REPORT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
@@ -42,7 +46,7 @@ public final class QueueConsumer {
 
     private int delivered;
 
-    /** Delivered and not yet acknowledged or returned. */
+    /** The number of its deliveries that are not yet acknowledged or requeued. */
     private int unacknowledged;
 
     /**
@@ -209,7 +213,7 @@ public final class QueueConsumer {
         windowBytes += bytes;
     }
 
-    /** An unsettled delivery now counts against its prefetch limit. */
+    /** Counts an unsettled delivery against the prefetch limit. */
     public void occupySlot() {
         unacknowledged++;
     }
@@ -258,7 +262,10 @@ public final class QueueConsumer {
         isThrottled = on;
     }
 
-    /** Stops or resumes deliveries to this consumer. Consumers are paused while their queue is retiring. */
+    /**
+     * Stops or resumes deliveries to this consumer. Consumers are paused while their queue is drained into a ring's
+     * other queues.
+     */
     public void setPaused(boolean on) {
         isPaused = on;
     }

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the next consumer: the highest priority first, and among equals the one that has waited longest. Each
- * priority has a doubly linked list through the consumers themselves, so that a turn costs the same with two consumers
- * as with two thousand.
+ * priority has a doubly linked list through the consumers themselves, so that a choice costs the same with two
+ * consumers as with two thousand.
  */
 public final class RoundRobin {
     /** The consumers of one priority. */
@@ -38,7 +38,7 @@ public final class RoundRobin {
         return null;
     }
 
-    /** Registers a consumer. It gets no turn until it {@linkplain #join joins}. */
+    /** Registers a consumer. It is not chosen until it {@linkplain #join joins} the rotation. */
     public void enter(QueueConsumer consumer) {
         Rank rank = rankOf(consumer.priority());
         rank.members++;

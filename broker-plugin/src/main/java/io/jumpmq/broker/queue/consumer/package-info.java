@@ -1,4 +1,4 @@
-/** A queue's view of its consumers: their prefetch, credit and turn. */
+/** A queue's view of its consumers: their prefetch limits, their credit and their round-robin order. */
 @NullMarked
 package io.jumpmq.broker.queue.consumer;
 

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue's deduplication window. An id is as durable as its message: that of a transient message is lost in a restart,
- * and never discards a persistent message.
+ * A queue's deduplication window: the ids of recently accepted messages. An id is as durable as its message. So a
+ * transient message's id is lost in a restart, and never causes a persistent message to be discarded.
  */
 public final class Deduplication {
     private static final int MAX_IDS = 16_000_000;
@@ -26,7 +26,9 @@ public final class Deduplication {
 
     private static final int MOVED_PAGE_IDS = 1024;
 
-    /** How often a queue with ids deletes expired pages, and adapts to its share of memory. */
+    /**
+     * How often the queue deletes the log records of expired ids, and adapts the number of ids to its share of memory.
+     */
     private static final long SWEEP_MILLIS = 1_000;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -41,7 +43,7 @@ public final class Deduplication {
     private final IdSet transientIds = new IdSet();
     final IdLog log;
 
-    /** The tickets of discarded duplicates, whose confirms wait until the original messages are safe. */
+    /** The publisher confirms of discarded duplicates, which wait until the original messages are safe. */
     private final ArrayDeque<PublishTicket> waiting = new ArrayDeque<>(0);
 
     private DeduplicationSettings settings;
@@ -62,7 +64,7 @@ public final class Deduplication {
         counters.recordWindow(counters.ids(), settings.windowMillis());
     }
 
-    /** Applies a new window, also to the ids that the queue has. */
+    /** Applies new settings. A new duration also applies to the ids that are already in the window. */
     public void adopt(DeduplicationSettings next, long nowMillis) {
         expire(nowMillis);
         settings = next;
@@ -214,7 +216,10 @@ public final class Deduplication {
         }
     }
 
-    /** Forgets all ids, leaves the log as it is, and answers the publishers that wait. */
+    /**
+     * Drops all ids from memory, leaves the log as it is, and passes each pending confirm of a duplicate to {@code
+     * answer}.
+     */
     public void close(Consumer<PublishTicket> answer) {
         storage.beforeRemoval(position -> {});
         expire(NEVER);

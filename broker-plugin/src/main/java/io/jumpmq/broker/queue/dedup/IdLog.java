@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Stores the ids of persistent messages in the queue's log. A stored message contains its own id, so the two become
- * safe together. Before the message is deleted from the log, its id is copied to a <i>page</i>: a state record at a
- * later position.
+ * Stores the deduplication ids of persistent messages in the queue's log. A stored message contains its own id, so the
+ * two become safe together. Before the message is deleted from the log, its id is copied to a <i>page</i>: an entry of
+ * the {@link StateRecords} at a later position.
  *
  * <p>The messages whose ids are in no page yet are the <i>tail</i>. They lie within {@link #TAIL_POSITIONS} and {@link
  * #TAIL_MILLIS} of the last page, where recovery looks for them.
@@ -24,7 +24,7 @@ final class IdLog {
 
     private static final long NO_TAIL = Long.MAX_VALUE;
 
-    /** @param end the sequence number after its last id */
+    /** @param end the {@link IdSet}'s sequence number after the page's last id */
     private record Page(long position, long end) {}
 
     private final IdSet ids;
@@ -94,8 +94,8 @@ final class IdLog {
     }
 
     /**
-     * Deletes each page whose ids have left the set. A page also marks the start of a tail, so it stays until the ids
-     * of the next page have left too.
+     * Deletes each page whose ids have all expired or been evicted. Recovery also needs a page to find the messages
+     * that follow it, so a page stays until the ids of the next page are gone too.
      */
     void trim() {
         while (!pages.isEmpty()) {

@@ -3,7 +3,10 @@ package io.jumpmq.broker.queue.dedup;
 import java.nio.ByteBuffer;
 import java.util.function.ObjLongConsumer;
 
-/** The content of a state record with ids: a time, then each id with its own time. All fields have eight bytes. */
+/**
+ * The format in which {@link IdLog} stores a group of deduplication ids: a time, then each id with its own time. All
+ * fields have eight bytes.
+ */
 final class IdPage {
     private static final int ID_BYTES = 3 * Long.BYTES;
 

@@ -37,7 +37,7 @@ public final class IdRecovery {
             pagePosition = record.position();
             pageMillis = millis;
         } else {
-            storage.states().delete(record.position()); // Transient ids were stored only for a move.
+            storage.states().delete(record.position()); // Saved only for a leader transfer.
         }
     }
 
@@ -51,8 +51,8 @@ public final class IdRecovery {
     }
 
     /**
-     * Restores the id of a message in the tail. A dead message there must have been refused, because a page is written
-     * before an accepted one dies. So its id is ignored.
+     * Restores the id of a message after the last page. A dead message there must be one that the full queue refused,
+     * because a page is written before an accepted message dies. So a dead message's id is ignored.
      */
     private void visitTail(Stored stored) {
         boolean wasAccepted = !stored.isState() && stored.persistent() && stored.death() == null;

@@ -33,7 +33,9 @@ final class IdSet {
     private long first = 1;
     private long end = 1;
 
-    /** Times are stored modulo 34 years, and read relative to this one. */
+    /**
+     * The latest time in the set. Stored times wrap around every 34 years, and are interpreted relative to this time.
+     */
     private long newestMillis;
 
     /** The sequence number of the oldest id. */

@@ -96,7 +96,7 @@ public final class DelayBacklog implements Backlog {
         residentBytes += entry.footprint();
     }
 
-    /** Takes the {@link #head}, which must be in memory, for its release. */
+    /** Removes the {@link #head}, which must be in memory, so that it can be routed. */
     QueueEntry take() {
         QueueEntry entry = Objects.requireNonNull(resident.pollFirst());
         residentBytes -= entry.footprint();
@@ -147,7 +147,7 @@ public final class DelayBacklog implements Backlog {
         paging.loaded(loaded);
     }
 
-    // A holding queue has no consumers, so nothing is delivered, claimed or returned.
+    // A delayed exchange's internal queue has no consumers, so no message is delivered or requeued.
 
     @Override
     public void restore(QueueEntry entry) {

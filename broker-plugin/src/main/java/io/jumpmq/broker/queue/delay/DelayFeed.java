@@ -82,7 +82,7 @@ public final class DelayFeed implements Feed {
         return limits;
     }
 
-    // No policy applies to a holding queue, and it has no consumers.
+    // A delayed exchange's internal queue has no policy and no consumers.
 
     @Override
     public void adopt(QueueSettings settings, long nowMillis) {}

@@ -78,8 +78,8 @@ final class DelayPaging {
     }
 
     /**
-     * Loads the first messages that are due. The destinations' credit limits how many loaded messages can pile up in
-     * memory.
+     * Loads the first messages that are due. The destination queues' credit limits how many loaded messages can pile up
+     * in memory.
      */
     void load(long wallMillis, long keepBytes) {
         int most = pager.messagesIn(keepBytes);

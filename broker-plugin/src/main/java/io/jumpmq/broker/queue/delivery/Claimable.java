@@ -11,9 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants {@linkplain Resumption.Claim claims}, by which consumers keep their unsettled deliveries across a resumption.
- * A grant returns the attempt number with which to settle the delivery. The delivery counts against the prefetch limit
- * of the given consumer, if there is one. No method delivers a message.
+ * Lets consumers keep their unsettled deliveries across a failover or a reconnection, by granting their {@linkplain
+ * Resumption.Claim claims}. Granting returns the {@link Delivery#attempt} number with which to settle the delivery. The
+ * delivery counts against the prefetch limit of the given consumer, if there is one. No method delivers a message.
  */
 public interface Claimable {
     /**
@@ -38,6 +38,6 @@ public interface Claimable {
     /** See {@link LeaderPort#assign}. */
     void assign(List<Delivery> deliveries, DeliveryHolder holder);
 
-    /** The unsettled deliveries of a holder; none for null. */
+    /** The unsettled deliveries that are recorded for a remote origin; none for null. */
     List<Delivery> heldBy(@Nullable DeliveryHolder holder);
 }

@@ -52,15 +52,15 @@ public final class Deliveries implements Claimable {
         this.counters = counters;
     }
 
-    // Handing out.
+    // Delivering.
 
     public void deliverReady(long nowMillis) {
         feed.deliver(this, nowMillis);
     }
 
     /**
-     * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the consumer has no
-     * capacity any more.
+     * Whether a consumer may get this ready message now. If so, the caller must deliver it. If not, the consumer is
+     * held back, because the message is suspected of crashing consumers and must be delivered alone later.
      */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         return retries.suspects().admit(consumer, entry, nowMillis);
@@ -133,7 +133,7 @@ public final class Deliveries implements Claimable {
         consumers.resume(consumer);
     }
 
-    // Claims.
+    // Claims, by which consumers keep their deliveries across a resumption.
 
     @Override
     public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
@@ -231,7 +231,7 @@ public final class Deliveries implements Claimable {
         return entry != null;
     }
 
-    /** Puts messages back in their places, and delivers only once all are there. */
+    /** Puts messages back in their places, and resumes deliveries only after all of them are back. */
     public void requeue(List<Delivery> deliveries, Settlement how, long deliveryLimit, long nowMillis) {
         for (Delivery delivery : deliveries) {
             QueueEntry held = unacked.get(delivery.position(), delivery.attempt());

@@ -10,7 +10,8 @@ import java.util.Set;
 /**
  * Bounds the memory of a queue's unsettled deliveries, in two steps that the node triggers. First the queue releases
  * their bodies, and reads a body from the log again if its message is requeued. If that frees too little, it throttles
- * its consumers. Neither is possible unless the log can load. Reasons: {@code docs/decisions/0002-event-loops.md}.
+ * its consumers. Both need a log from which messages can be read back. Reasons: {@code
+ * docs/decisions/0002-event-loops.md}.
  */
 public final class DeliveryMemory {
     private final UnackedMessages unacked;
@@ -67,8 +68,8 @@ public final class DeliveryMemory {
     }
 
     /**
-     * Sets whether a consumer gets its next message only when it has settled all others. It delivers nothing: a tick must follow when
-     * the throttle ends.
+     * Sets whether a consumer gets its next message only when it has settled all others. It delivers nothing, so {@code
+     * MessageQueue.tick} must be called when throttling ends.
      */
     public void setThrottled(boolean on) {
         isThrottled = on;
@@ -99,7 +100,7 @@ public final class DeliveryMemory {
         }
     }
 
-    /** Recounts a consumer's unwritten bytes after its output window has changed. */
+    /** Recounts the bytes that were delivered to a consumer but not yet written to its socket. */
     public void recount(QueueConsumer consumer) {
         unacked.addUnwritten(consumer.recountUnwritten());
     }

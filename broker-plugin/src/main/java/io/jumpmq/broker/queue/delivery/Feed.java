@@ -35,10 +35,13 @@ public interface Feed {
     /** The consumer to which a new message passes straight through; null if it has to wait. */
     @Nullable QueueConsumer passThrough(QueueEntry entry);
 
-    /** Delivers until no consumer can take a message. */
+    /** Delivers messages until no consumer can take another. */
     void deliver(Deliveries deliveries, long nowMillis);
 
-    /** Loads and delivers as needed after messages were appended, fetched or dropped, or the settings have changed. */
+    /**
+     * Loads paged-out messages and delivers as needed, after messages were appended, fetched or dropped, or the
+     * settings have changed.
+     */
     void followUp(Deliveries deliveries, long nowMillis);
 
     /** Removes the message for a get; null if there is none in memory. */
@@ -53,8 +56,8 @@ public interface Feed {
     /** Whether a load is in flight that reads a message for this consumer. */
     boolean isLoadingFor(QueueConsumer consumer);
 
-    // Only an elastic queue needs the remaining methods, because its buckets have holders and its members outlast a
-    // leader.
+    // Only an elastic queue needs the remaining methods, because it tracks each bucket's holder, and saves the buckets'
+    // owners for the next leader.
 
     /**
      * A message has become an unsettled delivery. The consumer is null if the delivery counts against no prefetch
@@ -72,7 +75,10 @@ public interface Feed {
         return header;
     }
 
-    /** A delivery is acknowledged. It still has its consumer, and {@link #settled} follows. */
+    /**
+     * Notes that a delivery is acknowledged. The entry still refers to its consumer, and a call of {@link #settled}
+     * follows.
+     */
     default void acknowledged(QueueEntry entry, long nowMillis) {}
 
     /** A message is handed out, and needs no acknowledgement. The consumer is null for a get. */
@@ -85,20 +91,20 @@ public interface Feed {
         return Resumed.GONE;
     }
 
-    /** As {@link Claimable#keep}, for an attempt from {@link #holdBucket}. */
+    /** As {@link Claimable#keep}, for a delivery whose attempt number came from {@link #holdBucket}. */
     default int keepBucket(Delivery delivery) {
         return Resumed.REFUSED;
     }
 
-    /** Settles an attempt from {@link #holdBucket}. Ignores any other. */
+    /** Settles a delivery whose attempt number came from {@link #holdBucket}. Ignores any other delivery. */
     default void releaseBucket(Delivery delivery) {}
 
-    /** Restores the assignment table that an earlier leader has saved. */
+    /** Restores the table of the buckets' owners that an earlier leader has saved. */
     default void restoreTable(byte[] table) {}
 
     /** Saves the assignment table now, because the queue is stopping. */
     default void saveTable() {}
 
-    /** The queue was deleted or abandoned. */
+    /** Called when the queue is deleted, or stops on this node. */
     default void close() {}
 }

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each message. */
 public final class HeadFeed implements Feed {
-    /** The bytes kept at the head, which supply a new consumer until the first load arrives. */
+    /**
+     * A queue that only grows keeps this much of its head in memory, so that a new consumer gets messages while the
+     * next ones are loaded.
+     */
     private static final long HEAD_BYTES = 2L * Pager.MAX_LOAD_BYTES;
 
     private final PriorityBacklog ready;
@@ -152,7 +155,7 @@ public final class HeadFeed implements Feed {
         return isLoading();
     }
 
-    /** The next message that has not expired; null if none is ready, or it is paged out or gated. */
+    /** The next message that has not expired; null if none is ready, or it is paged out or held back by the gate. */
     private @Nullable QueueEntry next(long nowMillis) {
         dropExpired(nowMillis);
         QueueEntry head = ready.head();

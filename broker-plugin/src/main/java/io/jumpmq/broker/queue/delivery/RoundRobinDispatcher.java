@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves all consumers in turn, those of the highest priority first. */
 public final class RoundRobinDispatcher implements Dispatcher {
-    /** A consumer that fills up and has capacity again before its next turn keeps that turn. */
+    /**
+     * A consumer that reaches its prefetch limit keeps its place in this order if it has capacity again before it is
+     * next.
+     */
     private final RoundRobin turns = new RoundRobin();
 
     private @Nullable QueueConsumer exclusive;

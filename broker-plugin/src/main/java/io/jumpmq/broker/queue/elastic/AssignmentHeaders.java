@@ -25,7 +25,7 @@ final class AssignmentHeaders {
         this.current = new long[buckets];
     }
 
-    /** Records that a message of the bucket went to this consumer, or to a get if it is null. */
+    /** Records which consumer got a message of the bucket. The consumer is null for a {@code basic.get}. */
     void wentTo(int bucket, @Nullable QueueConsumer consumer) {
         if (receivers[bucket] != consumer) {
             receivers[bucket] = null;

@@ -5,8 +5,8 @@ import io.jumpmq.broker.queue.log.StateSlot;
 import java.nio.ByteBuffer;
 
 /**
- * The source of {@code x-assignment}: numbers that rise across all leaders of a queue. A leader records a limit, and
- * uses numbers below it only once that record is safe. The next leader starts at the limit.
+ * Generates the values of the {@code x-assignment} header, which rise across all leaders of a queue. A leader writes a
+ * limit to the log, and uses numbers below that limit only once the write is safe. The next leader starts at the limit.
  */
 final class AssignmentNumbers {
     /** This many numbers are reserved at once. The next block is reserved when half of them are left. */

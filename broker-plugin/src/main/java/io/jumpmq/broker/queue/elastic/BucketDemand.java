@@ -1,6 +1,9 @@
 package io.jumpmq.broker.queue.elastic;
 
-/** The work that one bucket causes: the rate of its messages, and the cost of each. */
+/**
+ * The work that one bucket causes: the rate of its messages, and their <i>cost</i>, which is their processing time
+ * relative to the average message.
+ */
 final class BucketDemand {
     /** The estimate of the cost starts as if this many messages had the average cost. */
     private static final float PRIOR_MESSAGES = 2;
@@ -8,7 +11,7 @@ final class BucketDemand {
     /** The cap on one message's relative cost. A longer time is more likely a pause of the consumer. */
     private static final float MAX_COST = 50;
 
-    /** The sums of the costs are halved after this many messages. */
+    /** The sum and the count of measured costs are halved after this many messages, so that old measurements fade. */
     private static final float FADE_MESSAGES = 1_024;
 
     private float rate;
@@ -16,12 +19,12 @@ final class BucketDemand {
     private float timed;
     private int completed;
 
-    /** The number of its ready and unsettled messages when the last round of the {@link LagMeter} ended. */
+    /** The number of the bucket's ready and unsettled messages at the last {@link LagMeter} measurement. */
     private int pending;
 
     /**
-     * Whether its messages wait for a reason that moving the bucket to another member would not fix. Each round sets it
-     * anew.
+     * Whether the bucket's messages wait for a reason that moving it to another member would not fix. Each {@link
+     * LagMeter} measurement sets it anew.
      */
     boolean isStuck;
 
@@ -40,11 +43,11 @@ final class BucketDemand {
     }
 
     /**
-     * Ends a round and updates the arrival rate. Arrivals are inferred from the completed and the remaining messages,
-     * so the messages of parked keys are not counted.
+     * Ends a {@link LagMeter} measuring period, and updates the arrival rate. Arrivals are inferred from the completed
+     * and the remaining messages, so the messages of parked keys are not counted.
      *
-     * @param weight the weight of this round in the average rate
-     * @return whether the bucket had work in this round
+     * @param weight the weight of this period in the average rate
+     * @return whether the bucket had messages in this period
      */
     boolean endRound(int nowPending, long millis, double weight) {
         boolean hadWork = completed > 0 || nowPending > 0;
@@ -60,12 +63,12 @@ final class BucketDemand {
         return (costs + PRIOR_MESSAGES) / (timed + PRIOR_MESSAGES);
     }
 
-    /** The work that arrives per second. */
+    /** The messages that arrive per second, multiplied by their cost; 0 if the bucket is stuck. */
     double load() {
         return isStuck ? 0 : cost() * rate;
     }
 
-    /** The work that waits. */
+    /** The ready and unsettled messages, multiplied by their cost; 0 if the bucket is stuck. */
     double backlog() {
         return isStuck ? 0 : cost() * pending;
     }

@@ -4,7 +4,8 @@ import java.util.Arrays;
 import java.util.function.IntPredicate;
 
 /**
- * A min-heap of buckets, ordered by a position or by their rank. Adding, moving and removing any bucket cost O(log n).
+ * A min-heap of buckets. The sort key, called position here, is the position of a bucket's oldest message, or the
+ * bucket's {@linkplain BucketRanks rank}. Adding, moving and removing any bucket cost O(log n).
  */
 public final class BucketHeap {
     /** Stands for no bucket. */
@@ -15,7 +16,9 @@ public final class BucketHeap {
     private long[] positions = {};
     private int size;
 
-    /** @param slots one element for each bucket of the queue. Heaps that never hold the same bucket at once may share it */
+    /**
+     * @param slots stores each bucket's index in the heap. Heaps that never hold the same bucket at once may share it
+     */
     public BucketHeap(BucketInts slots) {
         this.slots = slots;
     }

@@ -25,8 +25,8 @@ final class BucketLine {
     /** Null unless one of its keys has a line of its own. */
     @Nullable KeyLines keys;
 
-    // The next three fields are not in KeyLines, so that a message whose key is not parked seldom touches other
-    // objects.
+    // The next three fields are here and not in KeyLines, so that delivering a message whose key is not parked seldom
+    // has to read another object.
 
     /** A filter for parked keys: the bit {@code 1L << hash} is set for each of them. Other bits may be set too. */
     long parkedBits;
@@ -36,10 +36,13 @@ final class BucketLine {
 
     int resumedMessages;
 
-    /** How many parked keys have no line of their own, and so stop the whole bucket. */
+    /**
+     * The number of parked keys that got no {@link KeyLine} because too many keys are parked. Any such key stops the
+     * whole bucket.
+     */
     int blockingKeys;
 
-    /** The part of {@link #count} that is included in its owner's counts. */
+    /** The value of {@link #count} that was last added to the owner's count of ready messages. */
     int counted;
 
     // The order in which its owner serves it; see {@link BucketRanks}.
@@ -50,7 +53,8 @@ final class BucketLine {
     private int heldByHolder;
 
     /**
-     * The number of deliveries that were fetched, or were claimed after a failover by a consumer other than the holder.
+     * The number of unsettled deliveries that the holder does not have: they went to a {@code basic.get}, or another
+     * consumer kept them across a failover.
      */
     private int heldByOthers;
 
@@ -61,12 +65,12 @@ final class BucketLine {
     long waitingSinceMillis = QueueEntry.NEVER;
 
     /**
-     * Until this time, the {@link LagBalancer} does not move the bucket again to a member that lacks the capacity for
-     * it.
+     * Until this time, the {@link LagBalancer} does not move this heavily loaded bucket again to a member that would
+     * then have to give up other buckets.
      */
     long pinnedUntilMillis = Long.MIN_VALUE;
 
-    /** Its owner's heap that it is in, while it is deliverable. */
+    /** The owner's heap that contains this bucket; null unless its next message may be delivered. */
     @Nullable BucketHeap heap;
 
     BucketLine(int number, @Nullable ElasticMember owner) {

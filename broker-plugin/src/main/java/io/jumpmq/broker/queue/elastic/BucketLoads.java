@@ -22,7 +22,7 @@ final class BucketLoads {
     /** The most that a load reads for all members. */
     private static final int MAX_LOAD_BYTES = 4 << 20;
 
-    /** The positions of one load, each line's in ascending order. */
+    /** The positions that one load reads from the log. Those of the same line are in ascending order. */
     private static final class Load {
         final long number;
         final List<MessageLine> lines = new ArrayList<>();
@@ -43,7 +43,10 @@ final class BucketLoads {
             return lineAt.size();
         }
 
-        /** Adds the next messages of a bucket, in equal parts from the lines that it delivers from. */
+        /**
+         * Adds about {@code depth} next messages of a bucket, in equal parts from its shared line and from the lines of
+         * its keys that are no longer parked.
+         */
         void add(BucketLine bucket, int depth) {
             KeyLines keys = bucket.keys;
             int part = keys == null ? depth : Math.max(1, depth / (1 + keys.resumed.size()));
@@ -77,7 +80,7 @@ final class BucketLoads {
     /** The members that wait for the next load, in the order in which they asked. */
     private final Set<ElasticMember> waiting = new LinkedHashSet<>();
 
-    /** The line that a get waits for. */
+    /** The bucket whose next message a {@code basic.get} waits for. */
     private @Nullable BucketLine fetched;
 
     private boolean wantsOldest;
@@ -227,7 +230,7 @@ final class BucketLoads {
         }
     }
 
-    /** Takes the log's answer, and wakes the members that waited for it. */
+    /** Receives loaded messages from the log, and wakes the members that waited for them. */
     void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
         load = null;
@@ -239,7 +242,7 @@ final class BucketLoads {
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
             buckets.wake(start.getKey());
             if (start.getValue() >= reached) {
-                waiting.add(start.getKey()); // This member got no message, so it goes first in the next load.
+                waiting.add(start.getKey()); // It got nothing, so the next load serves it first.
             }
         }
     }

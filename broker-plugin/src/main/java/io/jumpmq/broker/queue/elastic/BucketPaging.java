@@ -37,7 +37,7 @@ final class BucketPaging {
     /** No paged-out message expires before this. */
     private long earliestExpiryMillis = QueueEntry.NEVER;
 
-    // The position of the last message that was the queue's oldest when it was paged out.
+    // The position and the expiry time of the last paged-out message that was the oldest in the queue.
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
@@ -47,7 +47,7 @@ final class BucketPaging {
         this.pager = pager;
     }
 
-    /** Puts a published or returned message into its line. Without its body, it is paged out. */
+    /** Puts a published or requeued message into its line. If its body is not in memory, it is paged out. */
     void add(MessageLine line, BucketEntry entry) {
         if (entry.hasBody()) {
             hold(line, entry);
@@ -85,9 +85,9 @@ final class BucketPaging {
     }
 
     /**
-     * The footprint that may stay in memory: what the node has granted, but at least one byte for each paged-out
-     * message. The log's index of a stalled member's backlog can leave the node almost no memory to grant, and without
-     * this minimum the other members would be served from disk.
+     * How many bytes of messages may stay in memory: what the node has granted, but at least one byte for each
+     * paged-out message. The minimum is needed because a stalled member's backlog can be so long that its index takes
+     * almost all memory. The other members' messages would then all be read from disk.
      */
     long keepBytes(long grantedBytes) {
         return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());
@@ -195,7 +195,8 @@ final class BucketPaging {
     }
 
     /**
-     * Takes the log's answer for one message. If the message cannot be read, its line either stops there or skips it.
+     * Receives the result of loading one message. If the message cannot be read, its line either stops there or skips
+     * it.
      */
     void loaded(MessageLine line, Pager.Page page) {
         if (page.stored() != null) {

@@ -1,13 +1,17 @@
 package io.jumpmq.broker.queue.elastic;
 
 /**
- * Orders a member's buckets: the lowest rank is served first. A rank follows the position of the bucket's next message,
- * unless that has failed. Failing messages are the oldest, so they would otherwise starve all others.
+ * Decides from which of its buckets a member gets the next message: the one with the lowest <i>rank</i>. A bucket's
+ * rank is normally the position of its next message plus an offset. A bucket whose next message has failed gets a
+ * higher rank, because failing messages are the oldest and would otherwise starve all others.
  */
 final class BucketRanks {
     private final ElasticMember pool;
 
-    /** Added to positions. It grows with each bucket that goes last, so that later messages rank behind that one. */
+    /**
+     * Added to a position to get a rank. It grows whenever a bucket is ranked {@linkplain #last last}, so that later
+     * messages rank behind that bucket.
+     */
     private long offset;
 
     BucketRanks(ElasticMember pool) {
@@ -29,8 +33,8 @@ final class BucketRanks {
     }
 
     /**
-     * Ranks a bucket whose retry is due. A single retry goes first; many take turns with the owner's other messages.
-     * The bucket must be in no heap.
+     * Ranks a bucket whose delayed retry is due. A single retry is delivered first; many retries alternate with the
+     * owner's other messages. The bucket must be in no heap.
      *
      * @param spacing the usual distance between the positions of one member's messages
      */

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Reasons: {@code docs/decisions/0014-elastic-queue.md}.
  */
 public final class ElasticFeed implements Feed {
-    /** A hold on a bucket for an earlier leader's unsettled delivery, whose message this leader lacks. */
+    /**
+     * Keeps a bucket with the consumer that has an unsettled delivery from an earlier leader, although this leader
+     * lacks that message.
+     */
     private record Hold(BucketLine line, long position, boolean isWithHolder) {}
 
     private final BucketBacklog ready;
@@ -187,7 +190,7 @@ public final class ElasticFeed implements Feed {
         return head != null && head.expiresAtMillis() <= nowMillis;
     }
 
-    /** Runs a full delivery pass, because removing any message may expose one that its member can take. */
+    /** Delivers to all members, because removing any message may expose another that its member can take. */
     @Override
     public void followUp(Deliveries deliveries, long nowMillis) {
         deliver(deliveries, nowMillis);
@@ -262,8 +265,8 @@ public final class ElasticFeed implements Feed {
     }
 
     /**
-     * See {@link BucketLine#hold}. It also tells the assignment headers, because a claim can move the bucket to another
-     * consumer.
+     * See {@link BucketLine#hold}. It also updates the {@link AssignmentHeaders}, because after a failover the delivery
+     * may belong to another consumer than the bucket's last one.
      */
     private boolean hold(BucketLine line, @Nullable QueueConsumer consumer, long position) {
         if (members.headers != null) {

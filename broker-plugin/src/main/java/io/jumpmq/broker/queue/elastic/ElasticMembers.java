@@ -23,15 +23,18 @@ public final class ElasticMembers implements Dispatcher {
             Comparator.comparingInt(QueueConsumer::priority).reversed();
 
     /**
-     * The member that is least behind is searched again after this many uses of the cached result, plus one for each
+     * The member that is least behind is cached. It is searched for again after this many uses, plus one for each
      * member.
      */
     private static final int LEAST_BEHIND_REUSES = 16;
 
-    /** The members' counts of deliveries are halved after this many for each member. */
+    /** Every member's count of deliveries is halved after this many deliveries per member, so that old ones fade. */
     private static final int FADE_DELIVERIES = 1_024;
 
-    /** The pool compares at most this many consumers for one delivery. The next delivery continues with the others. */
+    /**
+     * For a bucket without an owner, at most this many consumers are compared for one delivery. The next delivery
+     * continues with the others.
+     */
     private static final int MAX_COMPARED = 64;
 
     final Roster roster;
@@ -46,7 +49,7 @@ public final class ElasticMembers implements Dispatcher {
     /** The rotation of active consumers for the buckets in {@link Buckets#pool}. */
     private final RoundRobin turns = new RoundRobin();
 
-    /** The members that are present, the oldest first. Any thread may read it. */
+    /** The members that have a consumer or are in their grace period, the oldest first. Any thread may read it. */
     private volatile List<ElasticMember> present = List.of();
 
     /** The present members that have a consumer and own buckets. */
@@ -199,7 +202,7 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /**
-     * A score for choosing the consumer of a pooled bucket; the lowest wins. It prefers the fewest unsettled
+     * A score for choosing the consumer of a bucket without an owner; the lowest wins. It prefers the fewest unsettled
      * deliveries, and then a member that is not slow.
      */
     private static long burden(QueueConsumer consumer) {
@@ -215,7 +218,10 @@ public final class ElasticMembers implements Dispatcher {
         return consumer.hasRoom() && !awaitsNumbers(consumer);
     }
 
-    /** Whether the consumer gets nothing until more assignment numbers are safe. */
+    /**
+     * Whether the consumer must wait until the queue has safely reserved more values for the {@code x-assignment}
+     * header.
+     */
     boolean awaitsNumbers(QueueConsumer consumer) {
         return consumer.options().assignmentHeaders() && !numbers.hasNext();
     }
@@ -250,8 +256,8 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     /**
-     * About how many messages the members would be behind if all were like the one that is least behind. Publishers are throttled
-     * by this, so a slow member does not slow down the others.
+     * Estimates the backlog that the queue would have if every member had the backlog of the least backlogged one.
+     * Publishers are throttled by this number, so a slow member does not slow down the others.
      */
     long commonLag() {
         if (buckets.isFree()) {

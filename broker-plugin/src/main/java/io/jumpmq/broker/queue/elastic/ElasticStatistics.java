@@ -19,7 +19,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Describes an elastic queue to operators. Each answer costs O(buckets + members). */
+/** Collects an elastic queue's statistics and snapshots for operators. Each call costs O(buckets + members). */
 public final class ElasticStatistics {
     private ElasticStatistics() {}
 

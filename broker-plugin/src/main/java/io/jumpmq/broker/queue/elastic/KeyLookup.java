@@ -39,7 +39,10 @@ public final class KeyLookup {
         return Stream.concat(Stream.of(bucket.shared), Stream.ofNullable(bucket.lineOf(hash)));
     }
 
-    /** Counts the ready messages of some keys, except paged-out ones whose keys were never read. */
+    /**
+     * Counts the ready messages of the keys with these hashes. The log's index has no keys, so a paged-out message
+     * counts only if the queue has already found that it belongs to a parked key.
+     */
     public Map<Long, Integer> countReady(List<Long> hashes) {
         Map<Long, Integer> counts = new HashMap<>();
         Set<BucketLine> buckets = new HashSet<>();

@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds each published message's bucket, samples the keys, and warns when one bucket gets nearly all messages. */
 public final class KeySpread {
-    /** The number of messages in one window of the majority vote that detects such a bucket. */
+    /**
+     * The number of consecutive messages that are examined together to detect a bucket that gets nearly all of them.
+     */
     private static final int WINDOW = 1_000;
 
-    /** The lead in the vote that a bucket has if it gets nine tenths of the messages. */
+    /** The lead that a bucket reaches in the majority vote (Boyer-Moore) if it gets nine tenths of the messages. */
     private static final int CROWDED_LEAD = WINDOW * 8 / 10;
 
     private static final long WARNING_INTERVAL_MILLIS = 3_600_000;
@@ -75,8 +77,8 @@ public final class KeySpread {
     }
 
     /**
-     * A round of traffic has ended. If a bucket's share has changed, the sample starts again, so that the hot keys describe
-     * the same recent messages as the loads.
+     * Receives a new measurement of the buckets' shares of the messages. If a share has changed, key sampling starts
+     * again, so that the hot keys and the shares describe the same recent messages.
      */
     void measured(Traffic traffic) {
         Traffic before = sampledTraffic;

@@ -12,16 +12,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the bucket moves of {@code x-balance=auto} for one round. Lag decides whether a member gives or takes buckets,
- * and its <i>level</i> decides how many: the work that arrives in its buckets, divided by its capacity.
+ * Chooses the buckets that {@code x-balance=auto} moves after one {@link LagMeter} measurement (a <i>round</i>). Lag
+ * decides whether a member gives or takes buckets, and its <i>level</i> decides how many. The level is its utilisation:
+ * the work that arrives in its buckets, divided by its capacity.
  *
  * <ol>
- * <li>A stalled member gives all its buckets to members that are not stalled.
- * <li>A member that is behind gives buckets to members that keep up, the heaviest first, until it is at the target
- *     level. One that is near that level already is behind by chance, and gives nothing.
- * <li>If its heavy buckets alone overload it, one goes to a member that can handle it better. That member then sheds
- *     other buckets.
- * <li>A member that has kept up for a while takes its own buckets back from members that are busier and no faster.
+ * <li>A stalled member, which has long acknowledged nothing, gives all its buckets to members that are not stalled.
+ * <li>A member that is behind gives buckets to members that keep up, the most loaded bucket first, until it is at the
+ *     target level. If it is already near that level, its lag is taken to be chance, and it gives nothing.
+ * <li>If a member's {@linkplain #HEAVY heavy} buckets alone overload it, one of them goes to a member that can handle
+ *     it better. That member then gives away other buckets.
+ * <li>A member that has kept up for a while takes its original buckets back from members that are busier and no faster.
  * </ol>
  *
  * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
@@ -34,25 +35,32 @@ final class LagBalancer {
     /** A member gives buckets only if it is this far above the target level. */
     private static final double MARGIN = 0.05;
 
-    /** A member takes buckets back until it has this share of the load of their owners. */
+    /**
+     * A member takes its original buckets back until its load reaches this fraction of their current owner's load, both
+     * relative to their weights.
+     */
     private static final double RECLAIMED_LOAD = 0.85;
 
     /**
-     * The rise in level that a member which keeps up accepts in one round, even at the target level. A thread pool
-     * always seems to be at that level, so its spare capacity must be probed.
+     * A member that keeps up accepts this rise of its level in one round, even if it is at the target level. A consumer
+     * with a thread pool always seems fully used, so its spare capacity shows only when it gets more work.
      */
     private static final double PROBE = 0.05;
 
     /** A bucket is heavy if its load is at least this share of a typical member's capacity. */
     private static final double HEAVY = 0.1;
 
-    /** A backlog raises a bucket's demand only to this share, so that the bucket still fits an idle member. */
+    /**
+     * A bucket's backlog raises its estimated work to at most this share of a typical member's capacity, so that an
+     * idle member can still take the bucket.
+     */
     private static final double MAX_BACKLOG_DEMAND = 0.7;
 
     /** The least ratio between two measurements that is not taken for noise. */
     private static final double CLEARLY = 1.25;
 
-    // The time in which a backlog should be cleared, as a multiple of the lag tolerance.
+    // The time in which a backlog should be cleared, as a multiple of the tolerated lag (one second, or more if
+    // messages take long).
     private static final int DRAIN = 20;
     private static final int CALM_TO_TAKE = 2;
     private static final int CALM_TO_RECLAIM = 30;
@@ -63,7 +71,10 @@ final class LagBalancer {
 
     private static final int MIN_BUDGET = 8;
 
-    /** In one round, a member takes back at most an equal share of the buckets divided by this. */
+    /**
+     * In one round, a member takes back at most the average number of buckets per member divided by this, but at least
+     * one.
+     */
     private static final int RECLAIM_ONE_IN = 100;
 
     /** A member's load, as it will be after the moves planned so far in this round. */
@@ -135,7 +146,7 @@ final class LagBalancer {
                 .toList();
     }
 
-    /** Returns the new owners, by bucket. The round must have been measured under this assignment. */
+    /** Returns the new owners' ids, by bucket. The owners must not have changed since the round was measured. */
     static Map<Integer, String> moves(LagMeter.Round round, Assignment assignment, long nowMillis) {
         return round.capacity() == 0 ? Map.of() : new LagBalancer(round, assignment, nowMillis).plan();
     }
@@ -163,16 +174,16 @@ final class LagBalancer {
 
     /**
      * The level down to which a member gives buckets away. The capacity of a member that has just become slow is
-     * overestimated, so it gives down to the mean level. That does not apply if a message hangs in one of its threads,
-     * which only makes it seem slow.
+     * overestimated, so it gives more, down to the mean level. The exception is a member with a message that hangs in
+     * one of its threads, because it only seems slow.
      */
     private double targetOf(Plan giver) {
         return giver.lag.member.isSlow && !giver.lag.hasPassedDelivery ? Math.min(target, meanLevel) : target;
     }
 
     /**
-     * Whether the member is a thread pool with idle threads. Such a member lags only on keys that are too hot for one
-     * thread, and no move helps those.
+     * Whether the member's consumer has a thread pool with idle threads. Such a member lags only on keys that are too
+     * busy for one thread, and no move helps those.
      */
     private boolean hasIdleThreads(Plan plan) {
         ElasticMember member = plan.lag.member;
@@ -257,9 +268,9 @@ final class LagBalancer {
     }
 
     /**
-     * Chooses the member that has capacity for a bucket and ends up with the lowest level; null unless that level is
-     * below the giver's. If only one of the giver's buckets is behind, round trips may be the cause, which no move
-     * cures. Then no taker is loaded beyond the target level.
+     * Chooses the member that should take a bucket: one with enough capacity, and the lowest level afterwards. Returns
+     * null unless that level is below the giver's. If only one of the giver's buckets is behind, it may just be limited
+     * to one message per network round trip, which no move cures. Then no member is loaded beyond the target level.
      */
     private @Nullable Plan takerOf(double demand, Plan giver) {
         double limit = giver.levelWith(-demand / 2);
@@ -297,8 +308,8 @@ final class LagBalancer {
     }
 
     /**
-     * Whether a bucket may return to its original member. A member without recent messages has no known pace, so it
-     * gets a few buckets on trial.
+     * Whether a bucket may return to its original member. The speed of a member without recent messages is unknown, so
+     * it is not taken to be slower, and gets a few buckets as a test.
      */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         Pace own = home.lag.member.pace;

@@ -7,9 +7,10 @@ import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.stream.Collectors;
 
 /**
- * Ends the rounds of the {@link LagMeter}, and then updates the verdict and moves buckets. With {@link Balance#AUTO},
- * the queue's timer ends a round each second while there are messages and several members. Otherwise only the verdict
- * needs rounds, and the periodic review ends them.
+ * Triggers the {@link LagMeter}'s measurements of an elastic queue (<i>rounds</i>). After each, it updates the {@link
+ * Verdict} on whether the queue keeps up, and may move buckets. With {@link Balance#AUTO}, the queue's timer ends a
+ * round each second while there are messages and several members. Otherwise no buckets move, and {@link #review} ends a
+ * round every few seconds.
  */
 public final class LagControl {
     final LagMeter meter;

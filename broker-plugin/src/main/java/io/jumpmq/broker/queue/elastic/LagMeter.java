@@ -10,11 +10,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures, in rounds, how far each member of an elastic queue is behind, its capacity, and the load of its buckets. A
- * round costs O(buckets + unsettled deliveries).
+ * Measures how far each member of an elastic queue is behind, its capacity, and the load of its buckets. One measuring
+ * period, of a second or more, is a <i>round</i>. Evaluating it costs O(buckets + unsettled deliveries).
  *
- * <p>A member is <i>behind</i> if its lag exceeds the <i>tolerance</i>: one second, or more if messages take long. All
- * other periods are multiples of the tolerance, so the rules hold for work of milliseconds and of minutes.
+ * <p>A member's <i>lag</i> is the age of its oldest waiting message. The member is <i>behind</i> if its lag exceeds the
+ * <i>tolerance</i>: one second, or more if messages take long. All other periods are multiples of the tolerance, so the
+ * rules hold for work of milliseconds and of minutes.
  */
 final class LagMeter {
     static final long ROUND_MILLIS = 1_000;
@@ -27,8 +28,8 @@ final class LagMeter {
     private static final int TOLERATED_MESSAGES = 25;
 
     /**
-     * The tolerance is at least this multiple of the shortest processing time. This matters for thread pools, whose
-     * messages take far longer than the time between two acknowledgements.
+     * The tolerance is at least this multiple of the shortest processing time. This matters for consumers with thread
+     * pools, where one message takes far longer than the time between two acknowledgements.
      */
     private static final int TOLERATED_LATENCIES = 3;
 
@@ -42,7 +43,7 @@ final class LagMeter {
 
     private static final int CLOCK_MILLIS = 2;
 
-    // The period over which a member's pace is averaged, as a multiple of the tolerance.
+    // The period over which a member's speed is averaged, as a multiple of the tolerance.
     private static final int PACE_WINDOW = 30;
     private static final int RATE_WINDOW = 60;
     private static final int STALL = 5;
@@ -66,7 +67,10 @@ final class LagMeter {
     private long toleranceMillis = MIN_TOLERANCE_MILLIS;
     private double capacity;
 
-    /** The sum of the weights of all rounds in the buckets' rates. It approaches 1. */
+    /**
+     * The total weight of the rounds so far in the buckets' moving averages. It starts at 0 and approaches 1; dividing
+     * by it keeps the first averages from being too low.
+     */
     private double rateWeights;
 
     // The shortest time from delivery to acknowledgement: in this round, and in the last minutes.
@@ -141,7 +145,7 @@ final class LagMeter {
         return new Round(all, unowned, toleranceMillis, capacity, bucketsWithWork);
     }
 
-    /** Whether a message was returned more than once. A single return may only mean that its consumer disconnected. */
+    /** Whether a message was requeued more than once. A single requeue may only mean that its consumer disconnected. */
     private static boolean hasFailed(QueueEntry entry) {
         return Math.max(entry.acquiredCount(), entry.deliveryCount()) > 1;
     }

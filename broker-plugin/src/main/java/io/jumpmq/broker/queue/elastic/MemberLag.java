@@ -4,11 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What one round of the {@link LagMeter} found out about a member. */
+/**
+ * The result of one {@link LagMeter} measurement for one member of an elastic queue. Work is counted in messages of
+ * average processing time.
+ */
 final class MemberLag {
     final ElasticMember member;
 
-    /** The buckets that it owns and that are not stuck. */
+    /** The buckets that it owns, except those whose messages wait for a reason that another owner would not fix. */
     final List<BucketLine> lines = new ArrayList<>();
 
     /** The age of the oldest message that waits for it, in the queue or in its prefetch. */
@@ -22,13 +25,16 @@ final class MemberLag {
 
     boolean isBehind;
 
-    /** Whether more than one of its buckets is behind. */
+    /** Whether more than one of its buckets has a message that has waited longer than the tolerated lag. */
     boolean isWidelyBehind;
 
     /** Whether it has acknowledged nothing for a long time, although it had messages. */
     boolean isStalled;
 
-    /** Whether it owes an acknowledgement, or takes no messages. */
+    /**
+     * Whether the queue is waiting for this member, because it has unacknowledged deliveries or does not take its ready
+     * messages.
+     */
     boolean isAwaited;
 
     /** Whether it holds a delivery although it has acknowledged a later one. */

@@ -19,7 +19,7 @@ sealed class MessageLine permits KeyLine {
     /** Messages up to this position may have been delivered before. */
     long seen = -1;
 
-    /** The position of a message that cannot be read, and at which the line stops. */
+    /** The position of a message that cannot be read, and at which deliveries from this line stop. */
     long stopsAt = -1;
 
     /** Whether {@link Buckets} has it among the lines with messages in memory. */

@@ -1,11 +1,12 @@
 package io.jumpmq.broker.queue.elastic;
 
 /**
- * How fast a member works, judged by its acknowledgements. A message counts as the time since the previous
- * acknowledgement or since its delivery, whichever is shorter, so time in the consumer's prefetch does not count. For a
- * thread pool with idle threads, this understates the capacity.
+ * Estimates how fast a member of an elastic queue works, from its acknowledgements. A message's processing time is
+ * taken to be the time since the previous acknowledgement or since its delivery, whichever is shorter. So time in the
+ * consumer's prefetch buffer does not count. For a consumer with idle threads, this understates the capacity.
  *
- * <p><i>Work</i> is measured in messages of average {@linkplain BucketDemand#cost cost}.
+ * <p><i>Work</i> is measured in messages of average {@linkplain BucketDemand#cost processing time}. A <i>round</i> is
+ * one measuring period of the {@link LagMeter}.
  */
 final class Pace {
     /** With less recent work than this, the pace is unknown. */
@@ -25,7 +26,7 @@ final class Pace {
     /** The time that the latest batch of acknowledgements took. */
     private long batchMillis;
 
-    // The current round.
+    // The sums for the current round.
     private double roundWork;
     private double roundPassedWork;
     private long roundBusyMillis;
@@ -65,15 +66,20 @@ final class Pace {
         roundWork += cost;
     }
 
-    /** Whether the member has acknowledged a later delivery. If so, this one is not waiting in its prefetch. */
+    /**
+     * Whether the member has acknowledged a message that was delivered after this time. If so, a delivery of this time
+     * is being processed, and is not waiting in the prefetch buffer.
+     */
     boolean hasPassed(long deliveredMillis) {
         return deliveredMillis < reachedMillis;
     }
 
     /**
+     * Ends a round, and adds it to the averages.
+     *
      * @param decay the weight that the earlier rounds keep
      * @param wasSaturated whether a message waited for the member throughout the round
-     * @param isAwaited whether the member owes an acknowledgement, or takes no messages
+     * @param isAwaited whether the member has unacknowledged deliveries, or does not take its ready messages
      */
     void endRound(long millis, double decay, boolean wasSaturated, boolean isAwaited) {
         silentMillis = roundWork == 0 && wasAwaited && isAwaited ? silentMillis + millis : 0;
@@ -91,8 +97,8 @@ final class Pace {
     }
 
     /**
-     * Records that the member is stalled. The deliveries that it holds now will not count towards its latency, so that
-     * it can get its buckets back later.
+     * Records that the member has long acknowledged nothing. The deliveries that it holds now will not count towards
+     * its latency; otherwise it would seem too slow to get its buckets back after it recovers.
      */
     void stalled(long nowMillis) {
         stalledMillis = nowMillis;
@@ -106,12 +112,12 @@ final class Pace {
         return isKnown() && passedWork > CONCURRENT * work;
     }
 
-    /** Work per second. The pace must be known. */
+    /** The work that the member can do per second. It is valid only if {@link #isKnown}. */
     double capacity() {
         return 1_000 * work / Math.max(1, busyMillis);
     }
 
-    /** The mean time from delivery to acknowledgement. The pace must be known. */
+    /** The mean time from delivery to acknowledgement. It is valid only if {@link #isKnown}. */
     double latencyMillis() {
         return latencyMillis / work;
     }

@@ -11,11 +11,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the other keys of a bucket pass a parked key. The log stores no keys, so a message is examined when it is in
- * memory at the head of its bucket's shared line, and moves to its key's line if that is parked. A message moves once:
- * when the key resumes, its bucket merges the two lines as it delivers.
+ * Lets the other keys of a bucket overtake a parked key. The log's index has no keys, so a message's key is examined
+ * only when the message is in memory at the head of its bucket's shared line. If the key is parked, the message moves
+ * to a separate {@link KeyLine}. It never moves back: when the key resumes, the bucket delivers from both lines in the
+ * order of positions.
  *
- * <p>After each call that changes a bucket, the caller must {@linkplain Buckets#place place} it.
+ * <p>After each call that changes a bucket, the caller must call {@link Buckets#place} for it.
  */
 final class ParkedKeys {
     /** The parked lines that have messages, by the position of their oldest. */
@@ -63,8 +64,8 @@ final class ParkedKeys {
     }
 
     /**
-     * Resumes a parked key. If that lets a blocking key get a line of its own, returns the blocking key's bucket;
-     * otherwise null.
+     * Resumes a parked key. Another key that was parked beyond the limit, and so blocked its whole bucket, may then get
+     * a line of its own. Returns that key's bucket, or null if there is none.
      */
     @Nullable BucketLine unpark(BucketLine bucket, long hash) {
         if (blocking.containsKey(hash)) {

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an elastic queue's {@link Assignment} in line with the members that have consumers, with their grace periods and with the
- * settings. Changes take effect at the next {@link #review}, so several of them share one reassignment.
+ * Updates an elastic queue's {@link Assignment} of buckets to members when members come and go, or the settings change.
+ * A named member that loses its last consumer keeps its buckets for a <i>grace period</i>. Changes take effect at the
+ * next {@link #review}, so several of them share one reassignment.
  */
 public final class Roster {
     private static final long NEVER = Long.MAX_VALUE;
@@ -99,7 +100,9 @@ public final class Roster {
         return settings.balance();
     }
 
-    /** Schedules a rebalance with the traffic of a finished round, if the queue balances by load. */
+    /**
+     * Schedules a rebalance by the latest measurement of the buckets' traffic, if the queue has {@code x-balance=load}.
+     */
     void measured(Traffic traffic) {
         if (balance() == Balance.LOAD) {
             unbalanced = traffic;
@@ -108,9 +111,10 @@ public final class Roster {
     }
 
     /**
-     * Records the moves that the {@link LagBalancer} has chosen. A review must follow before the members change.
+     * Records the bucket moves that the {@link LagBalancer} has chosen. {@link #review} must be called before the
+     * members change.
      *
-     * @param stalledMembers these get no buckets from members that leave
+     * @param stalledMembers the members that have stopped acknowledging; they get no buckets from members that leave
      */
     void move(Map<Integer, String> newOwners, Set<String> stalledMembers) {
         moves = newOwners;

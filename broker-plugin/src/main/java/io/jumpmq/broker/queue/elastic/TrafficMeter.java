@@ -4,7 +4,10 @@ import io.jumpmq.ring.Traffic;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Counts an elastic queue's messages by bucket. An arrival ends a round, so an idle queue needs no timer. */
+/**
+ * Estimates each bucket's share of an elastic queue's messages, by counting them in measuring periods (<i>rounds</i>).
+ * A round ends only when a message arrives, so an idle queue needs no timer.
+ */
 final class TrafficMeter {
     private final BucketInts arrivals;
     private final Consumer<Traffic> rounds;

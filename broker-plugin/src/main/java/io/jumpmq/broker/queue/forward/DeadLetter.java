@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeadLetter {
     /**
-     * An internal header with the number of failed deliveries from a quorum queue, from which AMQP 1.0 continues to
-     * count. No client sees it.
+     * An internal header with the number of failed deliveries from a quorum queue. The delivery count that AMQP 1.0
+     * consumers of the dead letter see starts at this number. No client sees the header.
      */
     public static final String FAILED_DELIVERIES = "x-death-delivery-count";
 

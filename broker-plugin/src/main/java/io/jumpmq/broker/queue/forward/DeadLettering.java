@@ -16,17 +16,18 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Publishes a queue's dead messages to its dead-letter exchange, as far as it has credit. The others wait in a {@link PagedSequence},
- * on disk if memory is short, and are sent in the order in which they were published.
+ * Publishes a queue's dead messages to its dead-letter exchange, as far as the target queues grant credit. The other
+ * dead messages wait in a {@link PagedSequence}, on disk if memory is short, and are sent in the order in which they
+ * were published.
  *
  * <p>With the strategy {@code at-least-once}, a message stays in the queue's counts until its dead letter is safe.
- * Otherwise it leaves the counts when it is sent, and returns to them if it has to wait for its target.
+ * Otherwise it leaves the counts when it is sent, and is counted again if it has to wait for a retry.
  */
 public final class DeadLettering {
     /** The most dead letters in flight under {@code at-least-once}, which is the same as in RabbitMQ. */
     public static final int MAX_IN_FLIGHT = 32;
 
-    /** The memory that the log's index needs in addition for a dead message. */
+    /** The additional memory that the log's index needs for a dead message. */
     static final int INDEX_BYTES = 112;
 
     private final QueueOutput output;
@@ -83,29 +84,29 @@ public final class DeadLettering {
     }
 
     /**
-     * Whether dead letters wait for credit, or so many wait for their targets that their index fills the queue's
-     * memory.
+     * Whether dead letters wait for credit, or so many wait for a retry that tracking them uses up the queue's memory
+     * allowance.
      */
     public boolean isBehind() {
         return !waiting.isEmpty() || forwarding.indexBytes() > output.keepBytes();
     }
 
-    /** Whether the next dead letter waits for the log. */
+    /** Whether the next dead letter is being loaded from the log. */
     public boolean isLoading() {
         return waiting.isHeadComing();
     }
 
     /**
-     * Dead-letters a message that has left the backlog, or was rejected. Its death is written to the log only if
-     * recovery may have to find it as dead.
+     * Dead-letters a message that has left the backlog, or was rejected. The log marks it as dead only if the dead
+     * letter may have to be sent after a restart or a failover.
      */
     public void die(QueueEntry entry, DeathReason reason) {
         die(entry, reason, atLeastOnce || isBehind() || !hasCredit() || (hasExchange && output.isReplicated()));
     }
 
     /**
-     * Dead-letters a message that the full queue has refused. It lies among ready messages in the log, so its death is
-     * always recorded.
+     * Dead-letters a message that the full queue has refused. The log always marks it as dead, because it lies among
+     * ready messages there and would otherwise be delivered.
      */
     public void refused(QueueEntry entry) {
         if (hasExchange) {

@@ -90,7 +90,10 @@ public final class ForwardPaging {
         }
     }
 
-    /** Starts to load the first messages of a backlog whose head is paged out. Returns false if it cannot now. */
+    /**
+     * Starts to load the first messages that wait for one target, if the first is paged out. Returns false if no load
+     * can start now.
+     */
     boolean load(PriorityQueue<ForwardedMessage> backlog, int maxMessages) {
         int count = Math.min(Math.min(maxMessages, backlog.size()), pager.messagesIn(storage.keepBytes() / 2));
         if (!pager.isIdle() || pager.isStopped() || !pager.reserve(count, 0)) {

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Records in a stored message which targets are done while it waits for others, so that the next leader, or the next
- * start, does not send it to them again. The header holds the message's position and then the targets' ids, as in
- * {@code 17: 4 9}. It is trusted only in an annotated entry at that position, so a publisher cannot forge it.
+ * Records which target queues have confirmed a dead letter or delayed message that still waits for other targets. The
+ * record is a header of the stored message, so that the message is not sent to those queues again after a failover or a
+ * restart. The header holds the message's position and then the targets' ids, as in {@code 17: 4 9}. It is trusted only
+ * if the broker itself has changed the headers of the message at that position, so a publisher cannot forge it.
  */
 public final class ForwardReceipts {
     public static final String HEADER = "x-jumpmq-forwarded-to";
@@ -25,7 +26,10 @@ public final class ForwardReceipts {
         return entry.message().header().with(HEADER, value.toString());
     }
 
-    /** An entry's route without the targets that are done, which may be all, and without the header. */
+    /**
+     * Removes the targets that are done from an entry's route, which may leave none, and removes the header from the
+     * message.
+     */
     static Route remaining(QueueEntry entry, Route route) {
         if (!entry.annotated()) {
             return route;

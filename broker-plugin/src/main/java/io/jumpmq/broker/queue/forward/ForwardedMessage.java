@@ -28,10 +28,13 @@ final class ForwardedMessage {
     /** The targets that have it, or will get it. */
     List<ForwardOutput.Target> targets;
 
-    /** The number of targets that are not done. */
+    /** The number of targets that have not confirmed it yet. */
     int open;
 
-    /** The targets that are done, but not yet recorded in its {@link ForwardReceipts}; null if there are none. */
+    /**
+     * The targets that have confirmed it, but are not yet recorded in its {@link ForwardReceipts}; null if there are
+     * none.
+     */
     @Nullable List<ForwardOutput.Target> unrecorded;
 
     /** How many targets have a copy in flight. */
@@ -40,7 +43,7 @@ final class ForwardedMessage {
     /** Whether it counts among its queue's messages. */
     boolean isCounted;
 
-    /** Whether it is done, purged or unreadable. */
+    /** Whether all targets have confirmed it, or it was purged or is unreadable. */
     boolean isGone;
 
     ForwardedMessage(long number, QueueEntry entry, List<ForwardOutput.Target> targets, boolean isCounted) {

@@ -21,18 +21,19 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Sends dead letters or due messages to their targets, and deletes each once all its targets are done.
+ * Sends dead letters, or delayed messages that are due, to their target queues, and deletes each once all its targets
+ * have confirmed it.
  *
  * <p>Each target has its own backlog, so one that is full or down delays no other. A failure pauses the target, and
- * later messages for it join the backlog. The retry starts once all its answers are in and the pause is over, so only
- * a message that was already in flight can overtake a failed one.
+ * later messages for it join the backlog. The retry starts once the target has answered all messages in flight and the
+ * pause is over. So only a message that was already in flight can overtake a failed one.
  */
 public final class Forwarding {
     public static final long RETRY_MILLIS = 1_000;
 
     /**
-     * The smallest limit on retries in flight to one target. It is above 1, so that one oversized message blocks no
-     * other.
+     * The smallest limit on retries in flight to one target. It is above 1, so that a message which is too large for
+     * the target does not block the others.
      */
     public static final int MIN_WINDOW = 32;
 
@@ -64,7 +65,7 @@ public final class Forwarding {
     private final int pagedOutBytes;
     private final Map<Target, Destination> destinations = new HashMap<>();
 
-    /** The paused destinations that have all their answers, by the time of their retries. */
+    /** The paused destinations that have no message in flight, by the time of their retries. */
     private final ArrayDeque<Destination> paused = new ArrayDeque<>(0);
 
     /** The destinations that have a backlog and are not paused. They take turns. */
@@ -78,8 +79,9 @@ public final class Forwarding {
     private boolean isClosed;
 
     /**
-     * @param total the owner's messages
-     * @param onAnswer receives the time after each answer; it must use the new credit, and call {@link #retry}
+     * @param total the number and size of the messages that the source queue still counts
+     * @param onAnswer called with the current time after each answer from a target. It must send more messages if
+     *     credit allows, and call {@link #retry}
      */
     public Forwarding(ForwardOutput output, QueueStorage storage, Sum total, LongConsumer onAnswer) {
         this.output = output;
@@ -88,12 +90,12 @@ public final class Forwarding {
         this.paging = new ForwardPaging(storage, total);
     }
 
-    /** How many copies are in flight that have not waited in a backlog. */
+    /** How many messages are in flight on their first attempt, counted once for each target. */
     int firstAttempts() {
         return firstAttempts;
     }
 
-    /** The memory that paged-out messages need in addition because they wait here. */
+    /** The additional memory that paged-out messages need while they wait for a retry. */
     public long indexBytes() {
         return (long) paging.pager.count() * pagedOutBytes;
     }

@@ -43,15 +43,15 @@ public interface MessageLog {
     /** The queue was deleted, and everything that it had appended is deleted with it. */
     void deleteQueue();
 
-    /** Whether entries can be loaded again, so that the queue may page them out. */
+    /** Whether entries can be read back, so that the queue may page them out. */
     boolean loads();
 
     /**
-     * Loads live entries in order, starting at a position, and at least one if there is any. They arrive through {@code
-     * LogListener.loaded}.
+     * Loads undeleted entries in order, starting at a position, and at least one if there is any. They arrive through
+     * {@code LogListener.loaded}.
      *
      * @param priorities the priorities to load; others are skipped
-     * @param ticket returned with the entries
+     * @param ticket an id for this request, which is returned with the entries
      */
     void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
 
@@ -74,12 +74,16 @@ public interface MessageLog {
     void saveTable(byte[] table);
 
     /**
-     * Reads all entries in order, also dead messages and {@link StateRecords}, as they are at this call; at least one
-     * if there is any. Reports unreadable ones and quarantines nothing. The receiver is called on the queue's loop.
+     * Reads entries in order, including dead messages and {@link StateRecords}, as they are at this call; at least one
+     * if there is any. An unreadable entry is reported, but the store does not set it aside as damaged. The receiver is
+     * called on the queue's loop.
      */
     void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver);
 
-    /** Runs an action on the queue's loop once all earlier calls are safe. Never runs it after the leader was deposed. */
+    /**
+     * Runs an action on the queue's loop once all earlier writes are safe. The action never runs if this leader is
+     * replaced first.
+     */
     void whenSafe(Runnable action);
 
     /** Whether an in-sync follower has a large amount left to flush, which delays confirms. */

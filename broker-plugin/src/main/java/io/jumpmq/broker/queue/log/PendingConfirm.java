@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A publisher confirm that waits for the log. Once it is answered it keeps no message in memory, however long earlier
- * confirms wait.
+ * A publisher confirm that waits until its message is durable. Once it is sent, it no longer refers to the message,
+ * although this object stays queued behind earlier confirms.
  */
 public final class PendingConfirm {
     /** The position of a confirm that has been answered. */

@@ -2,7 +2,10 @@ package io.jumpmq.broker.queue.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** A queue's answer to one publish. The queue calls exactly one method, once, on its loop. */
+/**
+ * Receives a queue's answer to one publish, from which the publisher confirm is derived. The queue calls exactly one
+ * method, once, on its loop.
+ */
 public interface PublishTicket {
     /** The queue has accepted the message: it is stored if it must be, or has already been consumed. */
     void accepted();

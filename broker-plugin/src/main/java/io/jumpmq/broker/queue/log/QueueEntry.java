@@ -18,7 +18,7 @@ public class QueueEntry {
     /** The value of {@link #expiresAtMillis} for a message that does not expire. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    /** The launcher's region size for the G1 collector. An array above half of it takes whole regions. */
+    /** The G1 region size that the start script sets. An array larger than half of it takes whole regions. */
     private static final int REGION_BYTES = 4 << 20;
 
     private static final int ARRAY_HEADER_BYTES = 16;
@@ -54,7 +54,7 @@ public class QueueEntry {
         this.priority = (byte) priority;
     }
 
-    /** Creates an entry. Only one with a stamp takes the extra memory for it. */
+    /** Creates an entry. The stamp is optional, and takes no memory if it is null. */
     public static QueueEntry of(
             Message message, long position, long expiresAtMillis, int priority, @Nullable Stamp stamp) {
         return stamp == null
@@ -101,7 +101,10 @@ public class QueueEntry {
         annotated = true;
     }
 
-    /** False if only the log has the body. Such an entry is an unsettled delivery, and is paged out if it returns. */
+    /**
+     * Whether the body is in memory. If not, only the log has it: the entry is an unsettled delivery, and is paged out
+     * if it is requeued.
+     */
     public boolean hasBody() {
         return message.hasBody();
     }
@@ -170,7 +173,7 @@ public class QueueEntry {
         deliveryCount++;
     }
 
-    /** Restores counts that were kept elsewhere while the entry was paged out. No count falls. */
+    /** Restores counts that were kept elsewhere while the entry was paged out. It never lowers a count. */
     public void raiseCounts(int acquired, int failed) {
         acquiredCount = Math.max(acquiredCount, acquired);
         deliveryCount = Math.max(deliveryCount, failed);
@@ -212,7 +215,7 @@ public class QueueEntry {
         logged = false;
     }
 
-    /** Takes over the state with which the log has stored it. */
+    /** Copies the state that the log has stored for this entry, after it was loaded. */
     public void markLoaded(LogListener.Stored stored, boolean isPersistent) {
         annotated = stored.annotated();
         logged = true;
@@ -244,7 +247,9 @@ public class QueueEntry {
         headersCounted = counted;
     }
 
-    /** The publisher's confirm, if consuming the message may release it before the message is durable. */
+    /**
+     * The pending publisher confirm, if an acknowledgement of the message may trigger it before the message is durable.
+     */
     public @Nullable PendingConfirm confirm() {
         return confirm;
     }

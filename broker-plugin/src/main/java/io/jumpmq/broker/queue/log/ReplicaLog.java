@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ReplicaLog extends MessageLog {
     /**
-     * Stores a message at any position. It replaces a message that is there, also a quarantined one. No {@code
-     * LogListener.durable} follows: use {@link #whenSafe}.
+     * Stores a message at any position. It replaces a message that is there, even one that was set aside as unreadable.
+     * No {@code LogListener.durable} follows: use {@link #whenSafe}.
      */
     void put(Stored message);
 

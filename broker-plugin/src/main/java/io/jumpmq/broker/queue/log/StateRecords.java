@@ -13,8 +13,10 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * A queue's own state, as entries of its log. Each record takes the next position, so it is written, replicated, copied
- * and healed in order with the messages, and {@link MessageLog#whenSafe} covers it. Loads skip it.
+ * Stores a queue's own state, such as paused keys and deduplication ids, as entries of its message log. Each record
+ * takes the next position. So it is written, replicated and repaired in order with the messages, and {@link
+ * MessageLog#whenSafe} covers it. Loads of paged-out messages skip these records. A {@link StateSlot} names the kind of
+ * state.
  */
 public final class StateRecords {
     private static final byte[] EMPTY = {};
@@ -97,7 +99,9 @@ public final class StateRecords {
         return records.keySet();
     }
 
-    /** Takes a record that the log had when the queue started. They come in order. */
+    /**
+     * Restores a record that the log had when the queue started. Records are passed in the order of their positions.
+     */
     public void recovered(Stored record) {
         byte slot = StateFormat.kindOf(record.message());
         records.put(record.position(), slot);

@@ -12,7 +12,7 @@ public enum StateSlot {
     /** The ids in the deduplication window, which are spread over many records. */
     IDS(4),
 
-    /** The numbers of the publishes that other nodes may resend. */
+    /** The stamps by which a new leader recognizes publishes that other nodes resend. */
     STAMPS(9),
 
     /** The position of an ordered ring's gate, and when it released which messages. */

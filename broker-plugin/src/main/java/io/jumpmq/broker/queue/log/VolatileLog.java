@@ -24,7 +24,7 @@ public final class VolatileLog implements ReplicaLog {
 
     @Override
     public void delete(long position) {
-        // It was never written.
+        // The message was never written.
     }
 
     @Override

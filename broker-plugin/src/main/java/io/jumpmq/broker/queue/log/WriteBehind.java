@@ -9,15 +9,16 @@ import java.util.List;
 
 /**
  * The state that the {@linkplain WriteBehindLog write-behind logs} of one loop share: the measured speed of the disk, a
- * memory limit and one timer. It belongs to the loop. Times come from {@link Loop#nanoTime}.
+ * memory limit and one timer. Use it only on that loop. Times come from {@link Loop#nanoTime}.
  */
 public final class WriteBehind {
-    /** A small message is held back for at most this long, plus one tick. */
+    /** The longest time for which a small message's write is delayed, not counting the wait for the next timer tick. */
     static final long MAX_HOLD_NANOS = MILLISECONDS.toNanos(40);
 
     public static final long TICK_MILLIS = 5;
 
-    // Within these bounds, all loops together hold back a sixteenth of the memory for messages.
+    // Bounds on the memory of messages whose writes are delayed. Within them, all loops together use a sixteenth of the
+    // memory for messages.
     public static final long MIN_BYTES = 4 << 20;
     private static final long MAX_BYTES = 32 << 20;
     private static final int MEMORY_DIVISOR = 16;
@@ -26,8 +27,8 @@ public final class WriteBehind {
     static final long DISK_SAMPLE_NANOS = MILLISECONDS.toNanos(250);
 
     /**
-     * The delay allowed for each unconfirmed message. With it, a publisher can still send 40,000 messages a second
-     * (Little's law).
+     * A publisher's writes may be delayed by this much for each of its unconfirmed messages. By Little's law it can
+     * then still send 40,000 messages a second.
      */
     private static final long NANOS_PER_UNCONFIRMED = MICROSECONDS.toNanos(25);
 
@@ -45,7 +46,7 @@ public final class WriteBehind {
 
     private static final long MAX_LARGE_HOLD_NANOS = MILLISECONDS.toNanos(100);
 
-    /** The newest sample has a weight of one over this in the moving average. */
+    /** In the moving average, the newest sample has the weight {@code 1 / SMOOTHING}. */
     private static final int SMOOTHING = 4;
 
     private final Loop loop;
@@ -71,8 +72,8 @@ public final class WriteBehind {
     }
 
     /**
-     * The longest average time to acknowledgement at which holding back messages still pays, for a publisher with this
-     * many unconfirmed messages.
+     * Delaying writes is worthwhile only if consumers acknowledge within this time on average. It depends on how many
+     * unconfirmed messages the publisher has.
      */
     long patienceNanos(int unconfirmed, int bytes) {
         long each = Math.max(NANOS_PER_UNCONFIRMED, bytes * NANOS_PER_UNCONFIRMED_BYTE);

@@ -16,7 +16,7 @@ import java.util.ArrayDeque;
  * figures: {@code docs/decisions/0004-confirms.md}.
  */
 public final class WriteBehindLog implements MessageLog {
-    /** The newest sample has a weight of one over this in the moving average. */
+    /** In the moving average, the newest sample has the weight {@code 1 / SMOOTHING}. */
     private static final int SMOOTHING = 16;
 
     private static final long NONE = -1;
@@ -33,10 +33,10 @@ public final class WriteBehindLog implements MessageLog {
     private final Probe untilGone = new Probe();
     private final Probe untilDurable = new Probe();
 
-    /** How long messages stay in the queue, on average. */
+    /** The moving average of the time from a message's publication to its removal. */
     private long stayNanos = NONE;
 
-    /** Consumers count as stalled if the timed message stays in the queue this long. */
+    /** Consumers count as stalled if the message that is being timed stays in the queue this long. */
     private long stallNanos;
 
     private boolean isWatched;
@@ -44,7 +44,7 @@ public final class WriteBehindLog implements MessageLog {
 
     private record Held(QueueEntry entry, int bytes, long dueAt) {}
 
-    /** The one message that is being timed. */
+    /** A sampled message whose time in the queue, or whose write to disk, is being measured. */
     private static final class Probe {
         private long position = NONE;
         private long startedAt;
@@ -105,7 +105,10 @@ public final class WriteBehindLog implements MessageLog {
         }
     }
 
-    /** Updates the average stay. A stall raises it at once, and it falls again only gradually. */
+    /**
+     * Updates the average time that messages stay in the queue. A stalled consumer raises it at once, and it falls
+     * again only gradually.
+     */
     private void stayed(long nanos) {
         if (stayNanos == NONE || nanos >= stallNanos) {
             stayNanos = Math.min(nanos, stallNanos);
@@ -222,7 +225,7 @@ public final class WriteBehindLog implements MessageLog {
 
     @Override
     public void saveTable(byte[] table) {
-        log.saveTable(table); // The table does not depend on any message.
+        log.saveTable(table); // Held messages need not be written first.
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue.port;
 import java.util.Arrays;
 
 /**
- * The publisher confirms of one channel: which sequence numbers are settled, and which of those were sent to the
- * client.
+ * Tracks the publisher confirms of one channel, by sequence number. A number is <i>open</i> until its outcome is known,
+ * and then <i>settled</i>. It leaves the window once it and all earlier confirms are sent to the client.
  *
  * <p>Consecutive settled numbers from the oldest onwards are sent as one basic.ack with {@code multiple}. Those beyond
  * a number that is still open are sent one by one, so that a slow queue delays no other queue's confirms.

@@ -4,6 +4,9 @@ package io.jumpmq.broker.queue.port;
 public enum ConsumerExit {
     /** The client cancelled, closed its channel, or lost its connection. */
     LEFT,
-    /** The broker cut the client off: a link between nodes broke, or a node is shutting down or drained. */
+    /**
+     * The broker disconnected the client: a link between nodes broke, or a node is shutting down or entering
+     * maintenance mode.
+     */
     INTERRUPTED
 }

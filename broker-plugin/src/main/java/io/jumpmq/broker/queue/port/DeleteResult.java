@@ -14,9 +14,12 @@ public record DeleteResult(Status status, int messages, String cause) {
         NOT_EMPTY,
         /** The queue is moving between nodes, so messages may still be in flight from its previous node. */
         MOVING,
-        /** The catalog refused the change, and the queue is open again. */
+        /** The catalog refused the deletion, so the queue stays and serves clients again. */
         NO_QUORUM,
-        /** The catalog did not answer in time. The queue stays closed, and is deleted as soon as the catalog answers. */
+        /**
+         * The catalog did not answer in time. The queue serves no clients, and is deleted as soon as the catalog
+         * answers.
+         */
         IN_DOUBT
     }
 

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.port;
 
 /**
- * Identifies a remote origin in a queue's record of unsettled deliveries, so that the queue can take them back when the
- * origin's lane closes. Compared by identity.
+ * A token under which a queue records the unsettled deliveries of a remote origin, so that it can requeue them when the
+ * origin's lane closes. It is unrelated to a bucket's holder. Compared by identity.
  */
 public interface DeliveryHolder {}

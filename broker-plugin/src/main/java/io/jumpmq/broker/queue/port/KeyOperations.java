@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * unacknowledged message.
  */
 public interface KeyOperations {
-    /** The {@code ifPosition} that matches the key's first message at any position. */
+    /** The value of {@code ifPosition} in {@link #act} that matches the key's first message at any position. */
     long ANY_POSITION = -1;
 
     /** A key counts as stuck once a delivery has been unacknowledged for this long. */
@@ -60,7 +60,10 @@ public interface KeyOperations {
         NOT_ELASTIC
     }
 
-    /** A key's first message, which is null unless the outcome is {@link Outcome#DONE}. It needs no settlement. */
+    /**
+     * The result of {@link #peek}: a key's first message, which is null unless the outcome is {@link Outcome#DONE}. It
+     * needs no settlement.
+     */
     record Peeked(Outcome outcome, @Nullable Delivery first) {}
 
     /** Lists all failing and paused keys, and those with a delivery that is unsettled for {@code minAgeMillis}. */

@@ -5,51 +5,54 @@ import io.jumpmq.broker.loop.Receiver;
 import java.util.List;
 
 /**
- * The interface of one leader of a queue, for an {@link Origin}, which may outlive that leader. Calls from one loop
- * take effect in order.
+ * The interface through which an {@link Origin} uses one leader of a queue. The origin may outlive that leader. Calls
+ * from one loop take effect in order.
  *
- * <p>A leader that has resigned first cancels its consumers with {@link Subscriber.Cancellation#QUEUE_MOVED}. From then
- * on it answers publishes with {@link PublishOutcome#UNREACHABLE}, subscriptions with {@link
- * ConsumeOutcome#QUEUE_UNREACHABLE}, and requests, including waiting gets, with {@link QueueReply.NotLeader}. It
- * ignores settlements and credit, and still answers {@link #unsubscribe} and {@link #close}. Work that it began and
- * cannot finish ends with {@link PublishOutcome#UNKNOWN} or {@link QueueReply.Unreachable}.
+ * <p>A leader that has resigned, as in a leader transfer, first cancels its consumers with {@link
+ * Subscriber.Cancellation#QUEUE_MOVED}. From then on it answers publishes with {@link PublishOutcome#UNREACHABLE},
+ * subscriptions with {@link ConsumeOutcome#QUEUE_UNREACHABLE}, and requests, including waiting gets, with {@link
+ * QueueReply.NotLeader}. It ignores settlements and credit, and still answers {@link #unsubscribe} and {@link #close}.
+ * Work that it began and cannot finish ends with {@link PublishOutcome#UNKNOWN} or {@link QueueReply.Unreachable}.
  */
 public interface LeaderPort extends QueuePort {
     /**
-     * Attaches an origin, which sends nothing more until the answer. An origin resumes before its first numbered
-     * publish and after each failure, and may resume at any other time. Its existing consumers at this leader stay
-     * unless they are {@linkplain Resumption#replaced replaced}.
+     * Registers an origin with its consumers and their unsettled deliveries. The origin sends nothing more until the
+     * answer. It resumes before its first {@link NumberedPublish} and after each failure, and may resume at any other
+     * time. Its existing consumers at this leader stay unless they are {@linkplain Resumption#replaced replaced}.
      *
-     * <p>Before answering an origin for the first time, the leader reads that origin's last {@code Stamp} from the live
-     * messages at or above {@link Resumption#resendFrom}. It keeps the stamp for as long as it leads.
+     * <p>Before answering an origin for the first time, the leader reads that origin's last {@code Stamp} from the
+     * stored messages at or above {@link Resumption#resendFrom}. It keeps the stamp for as long as it leads.
      *
-     * <p>A claim is void if its message is gone, is held by another consumer, or is claimed from a later epoch; if its
-     * epoch is below the replica set's restart epoch; or if the replica set names another incarnation as leader. A
-     * granted claim makes the message an unsettled delivery, and does not raise its delivery count.
+     * <p>A <i>claim</i> asks to keep a delivery that an earlier leader or lane has made. A granted claim makes the
+     * message an unsettled delivery, and does not raise its delivery count. A claim is refused if the message is gone,
+     * is held by another consumer, or is also claimed from a later leader epoch. It is also refused if it predates a
+     * restart that may have reused its position (the replica set's restart epoch), or if the catalog names another
+     * incarnation as leader.
      *
      * <p>When a new leader epoch begins, every loop of every node resumes, even if it has no consumers or claims. This
-     * does not happen when a queue is declared. A leader that follows another one delivers nothing, and answers no get
-     * or drain, until the loops of all live nodes have resumed.
+     * does not happen when a queue is declared. A leader that succeeds another one delivers nothing, and answers no get
+     * or AMQP 1.0 drain, until the loops of all live nodes have resumed.
      */
     void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer);
 
     /**
      * Enqueues a message at most once, and answers with {@link Publication#answer}. The leader compares the publish's
-     * number with the origin's last stamp:
+     * number with the highest number that it has seen from this origin:
      *
      * <ul>
-     * <li>If the number is higher and the publish is {@linkplain NumberedPublish#isStale stale}, the answer is {@link
-     *     PublishOutcome#STALE}.
+     * <li>If the number is higher and the publish's {@linkplain NumberedPublish#isStale route is outdated}, the answer
+     *     is {@link PublishOutcome#STALE}.
      * <li>Otherwise, if the number is higher, the message is enqueued or refused. It is marked as redelivered if it was
      *     {@linkplain NumberedPublish#resent resent}.
-     * <li>Otherwise, if the message is still in the queue or its number is above the stamp's refused number, it is
-     *     accepted once the log is safe.
+     * <li>Otherwise the publish is a repetition. It is confirmed once the log is safe if the message is still in the
+     *     queue, or its number is above the highest that the queue has refused from this origin.
      * <li>Otherwise it is refused.
      * </ul>
      *
      * <p>{@link PublishOutcome#UNREACHABLE} means that this attempt had no effect. It is the answer for an origin that
-     * has not resumed. Once given, it is also the answer to all later publishes of that origin until it resumes again,
-     * because a gap in the numbers would be mistaken for a consumed message.
+     * has not resumed. Once given, it is also the answer to all later publishes of that origin until it resumes again.
+     * If a later one were accepted, a resend of the failed one would be mistaken for a message that was already
+     * consumed.
      */
     void publish(Loop from, NumberedPublish publish);
 
@@ -62,15 +65,15 @@ public interface LeaderPort extends QueuePort {
     /** Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced or closed. */
     void suspend(Loop from, long consumer);
 
-    /** Records the holder of deliveries that were fetched or claimed. Only on the leader's node. */
+    /** Records which remote origin has these fetched or claimed deliveries. Call it only on the leader's node. */
     default void assign(Loop from, List<Delivery> deliveries, DeliveryHolder holder) {}
 
-    /** Settles all deliveries of a holder. Only on the leader's node. */
+    /** Settles all deliveries that are recorded for a remote origin. Call it only on the leader's node. */
     default void settleAll(Loop from, Settlement how, DeliveryHolder holder) {}
 
     /**
-     * Registers the ledger of an origin that has resumed. Until the origin detaches, a remote leader may report
-     * outcomes to that ledger instead of to each publication.
+     * Registers an origin's list of unanswered publishes, after it has resumed. Until the origin detaches, a remote
+     * leader may report outcomes to that list instead of to each {@link Publication}.
      */
     default void attach(Loop from, PublishLedger ledger) {}
 

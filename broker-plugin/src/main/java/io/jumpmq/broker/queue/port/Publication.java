@@ -12,7 +12,7 @@ import io.jumpmq.broker.queue.log.WriteBehindLog;
 public final class Publication {
     /** Called on the publisher's loop when the last queue has answered. */
     public interface Settlement {
-        /** Receives the worst of the queues' answers. */
+        /** Receives the worst of the queues' answers, in the order of {@link PublishOutcome}. */
         void settled(Publication publication, PublishOutcome outcome);
     }
 
@@ -87,8 +87,8 @@ public final class Publication {
     }
 
     /**
-     * The client's outstanding confirms at this publish, including its own. 0 without confirms, or if the number is
-     * unknown; the message is then {@linkplain WriteBehindLog written at once}.
+     * How many confirms the client was waiting for at this publish, including this one. It is 0 without confirms, or if
+     * the number is unknown; the message is then written without {@linkplain WriteBehindLog write-behind}.
      */
     public int unconfirmed() {
         return unconfirmed;
@@ -123,7 +123,7 @@ public final class Publication {
         isResent = true;
     }
 
-    /** Whether at least one queue has yet to answer. */
+    /** Whether at least one of its queues has not answered yet. */
     public boolean hasQueues() {
         return open > 0;
     }

@@ -6,6 +6,6 @@ import io.jumpmq.broker.queue.stats.QueueLag;
 public interface PublishLedger {
     void answered(long number, PublishOutcome outcome);
 
-    /** The publishes that wait to become safe. */
+    /** The number, size and age of the publishes that are not yet safe. */
     QueueLag lag();
 }

@@ -30,13 +30,14 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void continueFrom(long firstPosition);
 
     /**
-     * A position above all that this leader has assigned or recovered. It stays valid after the leader has resigned.
+     * A position above all those that this leader has assigned or recovered. It stays valid after the leader has
+     * resigned.
      */
     long nextPosition();
 
     /**
-     * Answers with the messages that are left in the queue, once the removal of all others is safe. Any loop may call
-     * it.
+     * Answers with the number and the range of positions of the messages that are left in the queue, once the removal
+     * of all others is safe. Any loop may call it.
      */
     void remainder(Loop from, Receiver<QueueReply<Remainder>> answer);
 
@@ -44,8 +45,8 @@ public interface QueueLeader extends LeaderPort, LogListener {
     KeyOperations keys();
 
     /**
-     * An upper bound for the number of ready and unsettled messages that were enqueued before a ring wait's epoch
-     * began. Any thread may call it, and the result may be slightly stale.
+     * An upper bound for the number of ready and unsettled messages that were enqueued before the ring change of a ring
+     * wait, which is identified by its epoch. Any thread may call it, and the result may be slightly stale.
      */
     long messagesBefore(long epoch);
 
@@ -56,8 +57,8 @@ public interface QueueLeader extends LeaderPort, LogListener {
     boolean isGateFull();
 
     /**
-     * The progress of the queue's retirement from a ring; null unless it is retiring. Any thread may call it, and the
-     * result may be slightly stale.
+     * The progress of draining the queue from a ring (its <i>retirement</i>); null unless it is being drained. Any
+     * thread may call it, and the result may be slightly stale.
      */
     @Nullable RetirementProgress retirementProgress();
 
@@ -71,14 +72,15 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void laneLost(Loop from, long origin);
 
     /**
-     * Whether the catalog may still apply a deletion that this leader has proposed. Until the epoch ends, no other leader may then run
-     * on this log: it would confirm messages that the deletion discards.
+     * Whether the catalog may still apply a deletion of the queue that this leader has proposed. If so, no other leader
+     * may run on this log until the leader epoch ends, because it would confirm messages that the deletion discards.
      */
     boolean mayBeDeleted();
 
     /**
-     * Briefly stops sending dead letters and {@linkplain #redrive redriven messages}, and returns whether all earlier
-     * ones are answered. The next leader would send an unanswered one again.
+     * Briefly stops sending dead letters and {@linkplain #redrive redriven messages}, and returns whether their targets
+     * have answered all earlier ones. A leader transfer waits for that, because the next leader would send an
+     * unanswered one again.
      */
     boolean pauseDeadLetters();
 

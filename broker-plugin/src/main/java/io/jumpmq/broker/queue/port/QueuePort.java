@@ -22,28 +22,34 @@ import org.jspecify.annotations.Nullable;
  * QueueReply.Unreachable} if the queue cannot be reached or the outcome is unknown.
  */
 public interface QueuePort extends CreditSource {
-    /** How much may be in flight to a subscriber's socket, in bytes of {@link Message#footprint}. */
+    /**
+     * A consumer's output window: how many bytes of deliveries, measured by {@link Message#footprint}, may be sent but
+     * not yet written to its socket.
+     */
     int WINDOW_BYTES = 256 << 10;
 
     String name();
 
-    // Messages in.
+    // Publishing.
 
-    /** Takes a message whose publisher wants no answer. */
+    /** Publishes a message without a confirm. */
     void publish(Loop from, Message message);
 
-    /** Takes a message, and answers with {@link Publication#answer}. */
+    /** Publishes a message. The queue reports the outcome with {@link Publication#answer}. */
     void publish(Loop from, Publication publication);
 
     /** Whether the queue runs on this node, so that this node's resource alarms block its publishers. */
     boolean isHere();
 
-    /** The alarm of another node that blocks publishers to this queue, or empty. Any thread. */
+    /**
+     * The resource alarm of another node that blocks publishers to this queue; empty if there is none. Any thread may
+     * call it.
+     */
     default String alarm() {
         return "";
     }
 
-    // Messages out.
+    // Consuming.
 
     /**
      * Adds a consumer. {@link Subscriber#subscribed} receives the answer before the first delivery.
@@ -86,14 +92,18 @@ public interface QueuePort extends CreditSource {
     /** Settles a delivery. It is ignored if it is no longer outstanding. */
     void settle(Loop from, Settlement how, Delivery delivery);
 
-    /** As {@link #settle(Loop, Settlement, Delivery)}, for several together: they are treated in the queue's order. */
+    /**
+     * As {@link #settle(Loop, Settlement, Delivery)}, for several deliveries at once. They are requeued or
+     * dead-lettered in the queue's order.
+     */
     void settle(Loop from, Settlement how, List<Delivery> deliveries);
 
     /**
-     * Asks a replicated queue to report on the acknowledgement or rejection of a delivery that is about to be settled.
+     * Asks a replicated queue to report when a delivery's acknowledgement or rejection is safe. Call it just before
+     * settling the delivery.
      *
      * @param safe receives true once the settlement is safe, false if the message may be delivered again
-     * @return false if the queue makes no such promise, and so will not report
+     * @return false if this queue does not support such reports, and so will not call {@code safe}
      */
     default boolean watchSettlement(Loop from, Delivery delivery, Receiver<Boolean> safe) {
         return false;
@@ -104,9 +114,9 @@ public interface QueuePort extends CreditSource {
      * other consumers would get ready messages before the older requeued ones. Deliveries that are still in flight to
      * the channel must be requeued when they arrive, and other consumers wait for them.
      *
-     * @param unsettled these count as the deliveries of a worker that has died, unless the broker has interrupted it.
-     *     Deliveries that return for another reason are settled right after this call, and other consumers wait for
-     *     those too
+     * @param unsettled the deliveries to requeue. They count as those of a consumer that has crashed, unless {@code
+     *     exit} says that the broker disconnected it. Deliveries that are requeued for another reason must be settled
+     *     right after this call, and other consumers wait for those too
      * @param closed receives the number of requeued messages once this call and any resulting auto-delete have
      *     finished, or once the outcome is unknown
      */
@@ -157,7 +167,10 @@ public interface QueuePort extends CreditSource {
         return null;
     }
 
-    /** Answers with a position above all messages that this loop has published. A failover cannot move one of them beyond it. */
+    /**
+     * Answers with a position above all messages that this loop has published to the queue. They stay below that
+     * position even if they are resent after a failover.
+     */
     default void mark(Loop from, Receiver<QueueReply<Long>> answer) {
         stat(
                 from,

@@ -8,19 +8,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Browsed dead letters that return to one queue, in their order.
+ * A request to move dead letters back to one queue in which they died, in the given order.
  *
  * @param mayRefuse whether that queue may refuse one message and accept the next
  */
 public record Redrive(QueuePort target, boolean mayRefuse, List<Letter> letters) {
-    /** A dead letter, with the message that the target gets and that message's key. */
+    /** A stored dead letter, the message that is published to the target in its place, and that message's key. */
     public record Letter(LogListener.Stored stored, Message returned, ByteBuffer key) {}
 
     /**
-     * The outcome of the dead letters, by their positions. All others are still in their queue.
+     * The result of a redrive, as positions in the dead-letter queue. Dead letters in neither set are still in that
+     * queue.
      *
-     * @param returned the letters that the target has accepted
-     * @param missing the letters that were not ready
+     * @param returned the dead letters that the target has accepted
+     * @param missing the dead letters that were no longer ready messages
      * @param failure why the target did not accept the others; null if they were not sent
      */
     public record Result(

@@ -10,8 +10,10 @@ import java.util.stream.IntStream;
  *
  * @param epoch the leader epoch
  * @param nextPosition a lower bound for the positions of later publishes
- * @param consumers the number of each resumed consumer, or {@link #REFUSED} if exclusive use excludes it
- * @param attempts the {@link Delivery#attempt} by which to settle each claim, or {@link #GONE} or {@link #REFUSED}
+ * @param consumers the new id of each resumed consumer, or {@link #REFUSED} if the rules for exclusive consumers keep
+ *     it out
+ * @param attempts for each claim to an unsettled delivery, the {@link Delivery#attempt} by which to settle it, or
+ *     {@link #GONE} or {@link #REFUSED}
  * @param bucketOnly the indexes of the claims that {@linkplain #holdsBucketOnly only hold a bucket}
  */
 public record Resumed(
@@ -40,8 +42,9 @@ public record Resumed(
     }
 
     /**
-     * Whether an attempt number only holds a bucket, because the elastic queue does not have the message. Such a
-     * delivery is settled and claimed like any other, but the message may be published and delivered again.
+     * Whether an attempt number belongs to a claim whose message the elastic queue does not have. Such a claim only
+     * keeps the bucket with its consumer. It is settled and claimed again like any other delivery, but the message may
+     * be published and delivered again.
      */
     public static boolean holdsBucketOnly(int attempt) {
         return attempt < GONE;

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param resendFrom a lower bound for the positions of the publishes that will be resent; {@link #NO_RESENDS} if there
  *     are none
- * @param consumers the consumers to subscribe. Each starts with a full output window and without credit, which follows
- *     the answer
- * @param claims the deliveries that the origin holds, in no particular order
+ * @param consumers the consumers to subscribe. Each starts with a full output window and without credit; the origin
+ *     sends credit after the answer
+ * @param claims the unsettled deliveries that the origin asks to keep, in no particular order
  * @param replaced the consumers and deliveries that this origin left at this same leader when its lane broke
  */
 public record Resumption(
@@ -33,10 +33,10 @@ public record Resumption(
             Subscription terms, Subscriber subscriber, long servedEpoch, long subscribedMillis, long replaces) {}
 
     /**
-     * A delivery that is not settled, or whose final settlement is not known to be safe. The origin repeats such a settlement after
-     * the answer, with the new attempt.
+     * A request to keep a delivery that is not settled, or whose acknowledgement or rejection is not known to be safe.
+     * The origin repeats such a settlement after the answer, with the new attempt number.
      *
-     * @param epoch the {@link Resumed#epoch} of the leader that delivered it or last granted the claim
+     * @param epoch the {@link Resumed#epoch} of the leader that delivered the message or last granted the claim
      * @param consumer the index of the consumer whose prefetch it counts against, or {@link #NO_CONSUMER}
      * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
      */
@@ -54,11 +54,11 @@ public record Resumption(
     }
 
     /**
-     * The {@linkplain LeaderPort#suspend suspended} consumers of a broken lane, by this leader's numbers, and that
-     * lane's unsettled deliveries. The consumers leave without deleting an auto-delete queue. Claimed deliveries stay
-     * unsettled, and the others are released.
+     * What an origin left at this leader when its lane broke: the ids of its {@linkplain LeaderPort#suspend suspended}
+     * consumers, and its unsettled deliveries. Removing these consumers does not trigger auto-delete. Deliveries that
+     * are claimed stay unsettled, and the others are requeued.
      *
-     * @param deliveries the deliveries that the queue has not recorded under the holder
+     * @param deliveries the deliveries that the queue has not recorded under the {@link DeliveryHolder}
      */
     public record Replaced(
             List<Long> consumers,

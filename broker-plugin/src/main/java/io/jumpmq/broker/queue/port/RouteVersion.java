@@ -3,8 +3,10 @@ package io.jumpmq.broker.queue.port;
 /**
  * The version of the catalog by which a publish was routed to one queue, so that an outdated route can be refused.
  *
- * @param epoch the queue's epoch in that catalog, if the message passed an ordered ring; else {@link #CURRENT}
- * @param routedAt the log entry up to which a router had applied the catalog, or {@link #CURRENT} or {@link #STALE}
+ * @param epoch if the message passed an ordered ring, the queue's epoch in that catalog, which rises whenever such a
+ *     ring moves keys to or from the queue; else {@link #CURRENT}
+ * @param routedAt the index of the last entry of the catalog's log that the router had applied, or {@link #CURRENT} or
+ *     {@link #STALE}
  * @param round identifies a series of publishes from a router's loop that must stay in order. Once a node has refused
  *     one of them, it refuses all later ones
  */
@@ -13,8 +15,8 @@ public record RouteVersion(long epoch, long routedAt, long round) {
     public static final long CURRENT = Long.MAX_VALUE;
 
     /**
-     * The {@code routedAt} of a publish after an earlier one of its round was refused. It must not overtake that one
-     * after a failover.
+     * The {@code routedAt} of a publish that must be refused, because an earlier one of its series was. Otherwise it
+     * could overtake that one when it is resent after a failover.
      */
     public static final long STALE = -1;
 

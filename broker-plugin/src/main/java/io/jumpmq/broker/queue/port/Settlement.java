@@ -11,7 +11,7 @@ public enum Settlement {
     ACK,
     /** It is dead-lettered, or dropped. */
     REJECT,
-    /** Its consumer reports that it has failed. It returns to its place, and is delivered again. */
+    /** The consumer reports that processing has failed. The message returns to its place, and is delivered again. */
     REQUEUE,
     /**
      * The message is requeued for a reason that is not its fault, such as an operator's inspection, a shutdown or a
@@ -19,13 +19,15 @@ public enum Settlement {
      */
     RELEASE,
     /**
-     * The consumer has finished with the message and may receive another. The queue keeps it until another settlement
+     * The delivery no longer counts against the consumer's prefetch limit, but stays unsettled until another settlement
      * follows.
      */
     DEFER,
-    /** Its consumer gives it back without saying whether it has failed, or has let it time out. */
+    /**
+     * The consumer requeues the message without saying whether processing has failed, or lets the delivery time out.
+     */
     NACK,
-    /** Its consumer gives it back and says that it has not failed. It may be delayed. */
+    /** The consumer requeues the message, and says that processing has not failed. The redelivery may be delayed. */
     RETURN,
     /** The consumer's channel closed while it held only this delivery, so the message counts as failed. */
     ABANDON,
@@ -35,8 +37,8 @@ public enum Settlement {
     PRIME_SUSPECT;
 
     /**
-     * Whether a message that is requeued in this way counts as failed. A queue may first deliver a suspect alone to
-     * find out.
+     * Whether a message that is requeued in this way counts as failed. For {@link #SUSPECT} and {@link #PRIME_SUSPECT},
+     * a queue may first deliver the message alone, to find out whether it caused the crash.
      */
     public boolean isFailure(RetrySettings retry) {
         return this == NACK ? retry.countsNacks() : this == REQUEUE || isDeathOfWorker();

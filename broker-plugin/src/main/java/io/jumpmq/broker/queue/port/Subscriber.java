@@ -32,8 +32,8 @@ public interface Subscriber {
     void cancelled(Cancellation why);
 
     /**
-     * The holder under which the queue records its deliveries; null if the subscriber requeues them itself. The value
-     * is constant, and any thread may read it.
+     * The token under which the queue records this consumer's deliveries, so that it can requeue them; null if the
+     * subscriber requeues them itself. The value is constant, and any thread may read it.
      */
     default @Nullable DeliveryHolder holder() {
         return null;

@@ -10,7 +10,7 @@ import io.jumpmq.broker.queue.settings.MemberOptions;
  * @param prefetch the limit of unsettled deliveries; 0 for none. It is ignored with {@code noAck}
  * @param needsCredit whether each delivery needs {@linkplain QueuePort#credit credit}, of which there is none at first
  * @param priority consumers of the highest priority get all messages while they have capacity; usually 0
- * @param member only an elastic queue reads it
+ * @param member the consumer's options as a member of an elastic queue; other queues ignore them
  */
 public record Subscription(
         String tag,

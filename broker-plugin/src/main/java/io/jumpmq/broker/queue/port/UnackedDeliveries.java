@@ -104,7 +104,7 @@ public final class UnackedDeliveries<T> {
         count++;
     }
 
-    /** Whether the delivery of this tag is there. */
+    /** Whether the delivery with this tag is unacknowledged. */
     public boolean holds(long tag) {
         return tag < oldest ? aside.containsKey(tag) : tag < next && places[slot(tag)] != null;
     }

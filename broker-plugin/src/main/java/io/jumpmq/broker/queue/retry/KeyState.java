@@ -17,7 +17,8 @@ public final class KeyState {
     final long sinceMillis;
     boolean isPausedByOperator;
 
-    // The position of the failing message. Its counts are kept below, because paging it out loses them.
+    // The position of the failing message. Its delivery counts are kept in the next fields, because paging the message
+    // out loses them.
     long position = NO_MESSAGE;
     long dueMillis = NOT_DELAYED;
     int acquiredCount;

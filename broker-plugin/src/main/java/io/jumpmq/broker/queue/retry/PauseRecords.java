@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Stores each pause as one state record, which is deleted when the pause ends. */
+/**
+ * Stores the pauses of a queue's keys in its log. Each pause is one state record, which is deleted when the pause ends.
+ */
 final class PauseRecords {
     /**
      * A key's pause by an operator, or at the delivery limit.
@@ -48,7 +50,8 @@ final class PauseRecords {
     private final StateRecords records;
     private final boolean isDurable;
 
-    // The saved pauses by key id: here those by an operator, below those at the delivery limit. A key may have both.
+    // The saved pauses by key id. The first map has the operators' pauses, and the second those at the delivery limit.
+    // A key may have both.
     private final Map<Long, Saved> byOperator = new HashMap<>();
     private final Map<Long, Saved> atLimit = new HashMap<>();
 
@@ -76,7 +79,9 @@ final class PauseRecords {
         }
     }
 
-    /** Takes a record that the log had when the queue started. They come in order. */
+    /**
+     * Restores a record that the log had when the queue started. Records are passed in the order of their positions.
+     */
     void recovered(LogListener.Stored record) {
         Pause pause = Pause.decode(record.message().body());
         Saved replaced = (pause.position == KeyState.NO_MESSAGE ? byOperator : atLimit)

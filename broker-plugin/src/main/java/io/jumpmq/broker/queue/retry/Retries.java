@@ -112,8 +112,8 @@ public final class Retries {
     }
 
     /**
-     * Whether {@linkplain Suspects suspects} are delivered alone. That costs throughput, so it is done only if a
-     * failure causes a delay or counts towards a delivery limit.
+     * Whether messages that are {@linkplain Suspects suspected} of crashing a consumer are delivered alone. That costs
+     * throughput, so it is done only if a failure causes a delay or counts towards a delivery limit.
      */
     private boolean triesSuspects(long deliveryLimit) {
         return settings.isolatesFailures() && (settings.retry().isEnabled() || deliveryLimit < Integer.MAX_VALUE);
@@ -211,7 +211,10 @@ public final class Retries {
         return Math.min(nextDueMillis, suspects.nextTimeoutMillis());
     }
 
-    /** Ends the delays and the suspects' trials that are due. */
+    /**
+     * Ends the retry delays that are due, and times out the deliveries of messages that are suspected of crashing a
+     * consumer.
+     */
     public void release(long nowMillis) {
         suspects.timeOut(nowMillis);
         while (!scheduled.isEmpty() && nextDueMillis <= nowMillis) {
@@ -253,7 +256,7 @@ public final class Retries {
 
     // The log.
 
-    /** Takes a state record of {@code StateSlot.PAUSES}. */
+    /** Restores a key's pause from a record in the log. */
     public void recovered(LogListener.Stored record) {
         pauses.recovered(record);
     }
@@ -331,7 +334,7 @@ public final class Retries {
         }
     }
 
-    /** The queue was deleted or abandoned. */
+    /** Called when the queue is deleted, or stops on this node. */
     public void close() {
         suspects.close();
         stuck.clear();

@@ -15,18 +15,18 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the message that crashes workers. Each delivery of a worker that dies is a <i>suspect</i>, and is next
- * delivered alone in a <i>trial</i>: its consumer gets nothing more until it has settled that message. If the worker
- * dies again, it holds only that delivery.
+ * Finds the message that crashes consumer processes (<i>workers</i>). When a worker dies, each of its unsettled
+ * messages becomes a <i>suspect</i>, and is next delivered alone in a <i>trial</i>: its consumer gets nothing more
+ * until it has settled that message. If a worker dies again, it then holds only that delivery.
  *
- * <p>A worker may have other consumers, too. So suspects whose worker died during their trial go into a further round,
- * in which the whole queue runs only one trial at a time.
+ * <p>A worker may have other consumers, too, whose messages could be the cause. So suspects whose worker died during
+ * their trial go into a further <i>round</i> of trials, in which the whole queue runs only one trial at a time.
  *
  * <p>A consumer that acknowledges in batches would never settle a single message, so a trial has a timeout. The timeout
  * grows with each round, for messages that take long to crash their worker.
  */
 public final class Suspects {
-    /** The timeout of each round. */
+    /** The timeout of a trial, by round. */
     private static final long[] ALONE_MILLIS = {5_000, 30_000, 300_000};
 
     private static final int LAST_ROUND = ALONE_MILLIS.length - 1;
@@ -43,13 +43,15 @@ public final class Suspects {
         final long position;
         int round;
 
-        /** Kept here because paging the message out loses it. */
+        /**
+         * How often the message was delivered and requeued. It is kept here because paging the message out loses it.
+         */
         int acquiredCount;
 
         Trial trial = Trial.NONE;
         long timeoutAtMillis;
 
-        /** The consumer in whose trial it is; null if there is none. */
+        /** The consumer that has the message on trial; null if there is none. */
         @Nullable QueueConsumer consumer;
 
         Suspect(long position) {
@@ -61,8 +63,8 @@ public final class Suspects {
     private final Map<Long, Suspect> byPosition = new HashMap<>();
 
     /**
-     * The unsettled trials, by consumer. One that has timed out stays here, so that its consumer can fill a batch
-     * before its next trial.
+     * The unsettled trials, by consumer. One that has timed out stays here until it is settled. Meanwhile its consumer
+     * starts no other trial, and so can receive enough messages to acknowledge a batch.
      */
     private final Map<QueueConsumer, Suspect> trials = new HashMap<>();
 
@@ -71,10 +73,13 @@ public final class Suspects {
             new TreeSet<>(Comparator.<Suspect>comparingLong(suspect -> suspect.timeoutAtMillis)
                     .thenComparingLong(suspect -> suspect.position));
 
-    /** The one running trial of a round after the first; null if there is none. */
+    /** The running trial of a second or later round, of which there is at most one; null if there is none. */
     private @Nullable Suspect retrial;
 
-    /** The consumers that are held back until the {@link #retrial} ends, because they would start another. */
+    /**
+     * The consumers that are held back until the {@link #retrial} ends, because their next message needs such a trial
+     * too.
+     */
     private final List<QueueConsumer> awaitingRetrial = new ArrayList<>();
 
     /** @param resume receives each consumer that is no longer held back */
@@ -82,7 +87,10 @@ public final class Suspects {
         this.resume = resume;
     }
 
-    /** Returns whether a consumer may get its next message now. If so, it must get it; if not, it is held back. */
+    /**
+     * Returns whether a consumer may get this message now, and starts a trial if it is a suspect. If so, the caller
+     * must deliver it. If not, the consumer is held back.
+     */
     public boolean admit(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
         Suspect suspect = find(entry);
         if (suspect == null || consumer.noAck() || trials.containsKey(consumer)) {
@@ -133,7 +141,8 @@ public final class Suspects {
     /**
      * Notes that a message's worker has died, and returns whether the message counts as the cause.
      *
-     * @param wasFetched whether it went to a get, whose client decides for itself how many messages it holds
+     * @param wasFetched whether the message went to a {@code basic.get}. The broker cannot make such a client take it
+     *     alone, so for a suspect that counts as a trial
      */
     boolean accuse(QueueEntry entry, Settlement how, boolean wasFetched) {
         boolean wasSuspect = find(entry) != null;

@@ -12,7 +12,7 @@ public enum Balance {
     LOAD,
     /** Buckets have no owners: any member with capacity gets the oldest bucket without a holder. */
     FREE,
-    /** Buckets move only from a member that is behind to members that are not, and later back. */
+    /** Buckets move only from a member that lags to members that keep up, and return once it has recovered. */
     AUTO;
 
     public static final List<String> TEXTS =

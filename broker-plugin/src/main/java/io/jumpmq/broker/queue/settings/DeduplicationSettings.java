@@ -1,9 +1,10 @@
 package io.jumpmq.broker.queue.settings;
 
 /**
- * A queue's deduplication window.
+ * The settings of a queue's deduplication window.
  *
- * @param windowMillis how long an id marks later messages as duplicates; 0: the queue does not deduplicate
+ * @param windowMillis for how long after a message others with its id are discarded as duplicates; 0 if the queue does
+ *     not deduplicate
  */
 public record DeduplicationSettings(long windowMillis, IdSource ids) {
     public static final DeduplicationSettings NONE = new DeduplicationSettings(0, IdSource.DEFAULT);

@@ -22,7 +22,7 @@ public record ElasticSettings(
         long ttlMillis,
         Map<String, Integer> operatorWeights,
         Balance balance) {
-    /** The one property that a consistent-hash exchange cannot hash. */
+    /** The only property that an elastic queue can hash and a consistent-hash exchange cannot. */
     public static final String GROUP_ID = "group_id";
 
     public static final ElasticSettings DEFAULT = new ElasticSettings(4096, null, null, 1, 0, 3_600_000, Map.of());

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id its {@code x-member-id}; null if it is anonymous
  * @param weight its {@code x-weight}
- * @param token identifies an anonymous member to each leader of the queue; 0: the leader chooses one
+ * @param token identifies an anonymous member, so that a new leader of the queue recognizes it; if 0, the leader
+ *     chooses one
  * @param assignmentHeaders its {@code x-assignment-headers}
  */
 public record MemberOptions(@Nullable String id, int weight, long token, boolean assignmentHeaders) {

@@ -6,7 +6,8 @@ package io.jumpmq.broker.queue.settings;
  * @param multiplier the factor by which each delay exceeds the previous one; {@link #LINEAR} if each failure adds
  *     {@code minMillis} instead
  * @param pausesAtLimit whether the delivery limit pauses a key instead of dead-lettering its message
- * @param failsNacks whether a nack with requeue is a failure even though retries are delayed
+ * @param failsNacks whether a nack with requeue counts as a failed delivery under delayed retry; in RabbitMQ it does
+ *     not
  */
 public record RetrySettings(
         Type type, long minMillis, long maxMillis, double multiplier, boolean pausesAtLimit, boolean failsNacks) {

@@ -9,8 +9,8 @@ import java.util.OptionalInt;
  * {@code int}, because the catalog's encoding cannot change. A fraction is stored as a negative number of hundredths,
  * so 0.25 is -25.
  *
- * <p>An assignment takes only whole numbers. So while a queue has a fractional weight, its <i>scale</i> is 100, and all
- * weights in its assignment are multiplied by that.
+ * <p>The {@code Assignment} of buckets to members takes only whole weights. So while a queue has a fractional weight,
+ * its <i>scale</i> is 100, and all weights in its assignment are multiplied by that.
  */
 public final class Weights {
     /** The valid weights, in words. */

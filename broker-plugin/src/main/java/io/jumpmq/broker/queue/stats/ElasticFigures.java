@@ -4,9 +4,9 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.List;
 
 /**
- * An elastic queue's statistics. The counters start when its leader does.
+ * An elastic queue's statistics. The counters start at 0 with each new leader.
  *
- * @param members the number of present members, including those in their grace period
+ * @param members the number of members, including those that have lost their last consumer but still keep their buckets
  * @param bucketsMoved how often a bucket went from one member to another
  * @param bucketsWaiting the buckets that an earlier owner still holds
  * @param waitingSinceMillis when the longest of these hand-overs began; {@link Long#MAX_VALUE} if none waits

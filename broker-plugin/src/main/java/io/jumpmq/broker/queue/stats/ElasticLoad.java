@@ -7,7 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an elastic queue's recent messages are spread. The measurement starts when its leader does.
+ * How an elastic queue's recent messages are spread over its buckets, members and keys. The measurement restarts with
+ * each new leader.
  *
  * @param byMember each member's share of the arrivals, or of the deliveries if buckets have no owners. A member without
  *     any is left out

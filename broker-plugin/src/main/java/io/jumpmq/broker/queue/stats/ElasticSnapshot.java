@@ -35,7 +35,10 @@ public record ElasticSnapshot(
         ACTIVE,
         /** It has a consumer, but its weight gives it no bucket. */
         STANDBY,
-        /** It has no consumer. During its grace period it still owns buckets. */
+        /**
+         * It has no consumer. It still owns its buckets for a short time after its last consumer has left (the grace
+         * period).
+         */
         ABSENT
     }
 
@@ -74,12 +77,12 @@ public record ElasticSnapshot(
             int number, @Nullable String owner, @Nullable String holder, int ready, int unsettled, long waitedMillis) {}
 
     /**
-     * The effect of a change.
+     * The effect that a change of members or weights would have.
      *
      * @param bucketsMoved how many buckets get another owner
-     * @param messagesMoved the ready messages in these
-     * @param loadMoved their share of the recent messages
-     * @param hotKeys the hot keys in these
+     * @param messagesMoved the ready messages in those buckets
+     * @param loadMoved those buckets' share of the recent messages
+     * @param hotKeys the hot keys in those buckets
      */
     public record Preview(
             Assignment after,

@@ -3,11 +3,11 @@ package io.jumpmq.broker.queue.stats;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a retiring queue's leader in moving its messages to other queues.
+ * The progress of draining a queue from a ring, which moves its messages to the ring's other queues.
  *
  * @param moved the messages that this leader has moved
  * @param left the ready and unacknowledged messages
- * @param obstacle why no message has moved for a second; null if the retirement makes progress
+ * @param obstacle why no message has moved for a second; null if the drain makes progress
  */
 public record RetirementProgress(
         long moved, long left, @Nullable String obstacle) {}

@@ -5,15 +5,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A key that makes no progress. In a plain queue it is one message, and the key is its routing key.
  *
- * @param key at most its first {@value #MAX_KEY_BYTES} bytes, which identify it while it is listed
- * @param position of the message that fails or is unacknowledged; -1 for a paused key without one
- * @param ageMillis for how long it has been stuck. Unless it is paused, a new leader starts at 0
- * @param attempts how many deliveries of that message have come back
- * @param isUncounted whether the last of these was no failure, and so did not count towards the delivery limit
- * @param nextAttemptInMillis -1 if none is scheduled
+ * @param key at most the key's first {@value #MAX_KEY_BYTES} bytes, which identify it while it is listed
+ * @param position the position of the message that fails or is unacknowledged; -1 for a paused key without one
+ * @param ageMillis for how long the key has been stuck. Unless it is paused, this restarts at 0 with a new leader
+ * @param attempts how many deliveries of that message were requeued
+ * @param isUncounted whether the last requeue was not a failure, and so did not count towards the delivery limit
+ * @param nextAttemptInMillis the time until the next retry; -1 if none is scheduled
  * @param holder the member, or in a plain queue the consumer tag, that has the message now
- * @param waiting the key's ready messages behind that one. Paged-out ones count once the queue has read their keys
- * @param waitingAtMost also counts the paged-out messages of its bucket whose keys the queue has not read
+ * @param waiting the number of the key's ready messages behind that one. Paged-out ones count only once the queue has
+ *     read their keys
+ * @param waitingAtMost {@code waiting}, plus the paged-out messages of the key's bucket whose keys the queue has not
+ *     read
  */
 @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and records are not compared.
 public record StuckKey(

@@ -26,7 +26,7 @@ public sealed class Sum {
         return (long) count * Message.OVERHEAD_BYTES + bytes;
     }
 
-    /** The paged-out messages of one sequence. */
+    /** The number and size of the messages that one {@code Pager} has paged out. */
     public static final class PagedOut extends Sum {
         /** The persistent messages among them. */
         public final Sum persistent = new Sum();

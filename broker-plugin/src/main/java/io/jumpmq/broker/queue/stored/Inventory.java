@@ -5,14 +5,16 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * What a replica holds, without the messages themselves. The receiver owns the bitmaps.
+ * A listing of what a replica holds, without the messages themselves. The receiver owns the bitmaps.
  *
  * @param live the positions of all messages, except the damaged ones
  * @param annotated those live positions whose header changed after the message was enqueued
  * @param damaged the positions of messages that the replica cannot read
- * @param states by position, each {@link #state} that is not zero
+ * @param states by position, the packed delivery count and death reason (see {@link #state}) of each message that has
+ *     either
  * @param bytes the size of the live messages' bodies
- * @param table an elastic queue's assignment table, if the replica has one. A follower does not report it to its leader
+ * @param table an elastic queue's table of bucket owners, if the replica has one. A follower does not report it to its
+ *     leader
  */
 @SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.
 public record Inventory(
@@ -35,7 +37,10 @@ public record Inventory(
                 null);
     }
 
-    /** Packs a delivery count and a death into the lower 27 bits. The values are stored and sent, so they must not change. */
+    /**
+     * Packs a delivery count and a death reason into the lower 27 bits. The values are stored and sent, so they must
+     * not change.
+     */
     public static int state(int count, @Nullable DeathReason death) {
         return Math.min(count, MAX_COUNT) | number(death) << DEATH_SHIFT;
     }

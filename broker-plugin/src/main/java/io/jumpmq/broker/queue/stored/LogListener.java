@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Receives a log's answers for its queue. */
+/** Receives the results of a queue's calls to its {@code MessageLog}. */
 public interface LogListener {
     /** Everything persistent up to and including this position is durable. On the queue's loop. */
     void durable(long position);
@@ -14,16 +14,19 @@ public interface LogListener {
     /** Receives the result of {@code MessageLog.load}, on any thread. */
     void loaded(Loaded loaded);
 
-    /** Compaction or a scan has found a live message unreadable. On the queue's loop. */
+    /**
+     * Reports that compaction or a scan of the store has found an undeleted message unreadable. It is called on the
+     * queue's loop.
+     */
     default void damaged(long position) {}
 
     /**
      * The result of a load.
      *
-     * @param ticket the ticket of the request
-     * @param messages by position
+     * @param ticket the id that the caller gave the request
+     * @param messages the loaded messages, by position
      * @param unreadable the entries that cannot be read. If both lists are empty, the log has no further entries
-     * @param stops whether the queue must deliver nothing behind an unreadable entry
+     * @param stops whether the queue must stop delivering at an unreadable entry, instead of skipping it
      */
     record Loaded(int ticket, List<Stored> messages, List<Unreadable> unreadable, boolean stops) {
         /** A result without unreadable entries. */

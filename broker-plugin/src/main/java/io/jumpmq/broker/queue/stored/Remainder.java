@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.stored;
 
 /**
- * The ready and unsettled messages of a queue.
+ * The number of a queue's ready and unsettled messages, and the range of their positions.
  *
  * @param oldest a lower bound for their positions; {@code next} if there are none
  * @param next the position that the next message gets

@@ -42,7 +42,7 @@ class RoundRobinTest {
     }
 
     @Test
-    void anUnregisteredConsumerGetsNoTurn() {
+    void anUnregisteredConsumerIsNeverChosen() {
         QueueConsumer stranger = consumer(0);
 
         roundRobin.join(stranger);

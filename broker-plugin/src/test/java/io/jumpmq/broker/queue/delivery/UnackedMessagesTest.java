@@ -44,8 +44,8 @@ class UnackedMessagesTest {
     }
 
     /**
-     * The strides imitate one of many consumers that does not acknowledge. Its positions are evenly spaced, possibly by
-     * a power of two.
+     * The positions are {@code stride} apart, possibly a power of two. That is the pattern when one of many round-robin
+     * consumers does not acknowledge.
      */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 1024, 1L << 32, 1_000_003})

@@ -29,7 +29,7 @@ class BucketLineTest {
     }
 
     @Test
-    void theHolderGetsOnlyLaterMessagesUpToTheLimit() {
+    void theHolderGetsOnlyMessagesAfterItsUnsettledOnesUpToTheBucketPrefetch() {
         line.hold(one, 1);
         line.release(line.hold(one, 2));
 

@@ -9,7 +9,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PositionLineTest {
-    /** The gaps range from one byte to nine, as between two epochs. The gap is also the seed. */
+    /**
+     * The gaps between positions take from one byte to nine; such large gaps occur between leader epochs. {@code
+     * maxGap} is also the seed.
+     */
     @ParameterizedTest
     @ValueSource(longs = {3, 5_000, 1L << 40, 1L << 49})
     void behavesLikeASortedSet(long maxGap) {

@@ -23,7 +23,7 @@ class ForwardReceiptsTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void aReceiptHeaderIsValidOnlyAtItsOwnPositionAndIsNotForwarded(MessageFormat format) {
+    void theHeaderOfConfirmedTargetsIsValidOnlyAtItsOwnPositionAndIsNotForwarded(MessageFormat format) {
         Message message = format.message("", new byte[0], SimulatedClient.PERSISTENT, new byte[1]);
         QueueEntry entry = new QueueEntry(message, 17, QueueEntry.NEVER, 0);
         QueueEntry other = new QueueEntry(message, 1, QueueEntry.NEVER, 0);
