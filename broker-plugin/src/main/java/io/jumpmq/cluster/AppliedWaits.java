@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 /** Waits until the reachable members have applied the log up to an index. It runs on the catalog's loop. */
 final class AppliedWaits {
     /**
-     * The default timeout of {@link #propagation}. Together with the commit, it lets a client get its answer within a
-     * second.
+     * The default timeout of {@link #propagation}. It is just under a second, so that a client's change is committed
+     * and answered within a second even if a member has stalled.
      */
     static final long PROPAGATION_MILLIS = 900;
 
@@ -47,7 +47,8 @@ final class AppliedWaits {
     private final List<Wait> waits = new ArrayList<>();
 
     /**
-     * For each member that missed a timeout: the index that it had not applied. It is late until it reports that index.
+     * For each member on which a wait has timed out: the log index that it had not applied. {@link #propagation} skips
+     * the member until it reports that index.
      */
     private final Map<NodeId, Long> missed = new HashMap<>();
 

@@ -50,7 +50,10 @@ final class CatalogReplica implements StateMachine {
         /** The log has been applied up to this index. */
         void applied(long index);
 
-        /** A snapshot has replaced many entries. The results of their requests are in the catalog. */
+        /**
+         * A snapshot was installed in place of many log entries. The results of those entries' requests must be read
+         * from the catalog.
+         */
         void installed(Catalog catalog);
 
         void stopped(String why);
@@ -112,7 +115,7 @@ final class CatalogReplica implements StateMachine {
         return newestDigest;
     }
 
-    /** Whether routes may have changed since the last digest of the rings. */
+    /** Whether any ring may have changed since the last digest of the rings was computed. */
     boolean hasNewRings() {
         return ringVersion != machine.catalog().routingVersion();
     }
@@ -124,8 +127,8 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Stops following the log if this replica has diverged, even before a restart. It must neither apply entries nor
-     * lead, because its ring digests would stop the healthy nodes.
+     * Stops following the log if this replica's rings were found to differ from the leader's, now or before a restart.
+     * Such a replica must neither apply entries nor lead, because its ring digests would stop the healthy nodes.
      */
     void stopIfDiverged() {
         Change.Diverged diverged = machine.catalog().cluster().diverged();
@@ -210,13 +213,14 @@ final class CatalogReplica implements StateMachine {
     }
 
     /**
-     * Applies the steps in order, up to the first that is refused. Each is stored separately, so that a restart in the
-     * middle continues from there. Each is stored with the index of the previous entry, so that earlier ring digests
-     * are not taken again.
+     * Applies the {@linkplain Request#steps single-command parts} of one request in order, up to the first that is
+     * refused. Each part is stored separately, so that a restart in the middle continues from there. Until the log
+     * entry is complete, the stored applied index is that of the previous entry, so that a restart does not compute
+     * earlier ring digests again.
      *
-     * @param index the index of the entry
-     * @param isLast whether the last step completes the entry
-     * @return false if the disk had no space for them
+     * @param index the log index of the request's entry
+     * @param isLast whether this is the entry's last request
+     * @return false if the disk had no space for the changes
      */
     private boolean applySteps(List<Request> steps, long index, boolean isLast) throws IOException {
         for (int i = 0; i < steps.size(); i++) {
@@ -407,7 +411,8 @@ final class CatalogReplica implements StateMachine {
         for (int from = 0, to; from < changes.size(); from = to) {
             to = Math.min(from + DIFFERENCE_CHANGES, changes.size());
             if (to < changes.size() && changes.get(to) instanceof Change.Placement) {
-                to++; // A queue's placement must stay with its declaration, or else the declaring node would lead it.
+                // Store a queue's placement with its declaration, or else the declaring node would lead the queue.
+                to++;
             }
             if (!record(changes.subList(from, to))) {
                 stop(DISK_FULL);

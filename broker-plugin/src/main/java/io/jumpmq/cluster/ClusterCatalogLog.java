@@ -36,7 +36,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** The size limit of one request, and so of a log entry. */
     static final long MAX_REQUEST_BYTES = 32 << 20;
 
-    /** The requests of one turn share an entry up to this size. */
+    /** Requests that are proposed in the same turn share one log entry, up to this size. */
     private static final long ENTRY_BYTES = 256 << 10;
 
     /** A new leader is elected within this time, unless there is no majority. */
@@ -184,7 +184,11 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         }
     }
 
-    /** Proposes a command on behalf of the node, without a user. See {@link Batch} for {@code awaited}. */
+    /**
+     * Proposes a command on behalf of the node, without a user.
+     *
+     * @param awaited whether a caller waits for the answer
+     */
     void propose(Command command, boolean awaited, Consumer<Outcome> answer) {
         propose(new Batch(List.of(command), "", awaited, loop.wallMillis()), answer);
     }
@@ -213,8 +217,8 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     /**
-     * Proposes the commands as one sequence if all nodes support sequences and none of the commands is refused at once.
-     * Otherwise it proposes only the first.
+     * Proposes the commands as one sequence: a {@link Request} whose commands are evaluated separately and in order. If
+     * a node is too old for sequences, or proposals are being refused now, it proposes only the first command.
      */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
@@ -242,7 +246,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     public void awaitPropagation(Runnable then) {
         if (waits == null) {
             then.run();
-        } else { // This runs in a separate turn, because the wait may end while an entry is being applied.
+        } else { // Submit the action as a separate task, because the wait may end while a log entry is half applied.
             waits.propagation(appliedIndex(), propagationMillis).thenRun(() -> loop.submit(Runnable::run, then));
         }
     }
@@ -322,8 +326,9 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     /**
-     * Whether a batch only removes objects. A batch that will be refused changes nothing and so qualifies, unless it is
-     * a sequence, whose earlier steps would still be applied.
+     * Whether a batch only removes objects, and so is allowed on a full disk. A batch that will be refused changes
+     * nothing and is allowed too, unless it is a {@linkplain Request#isSequence sequence}, whose commands before the
+     * refused one would still be applied.
      */
     private boolean takesAway(Batch batch, boolean isSequence) {
         try {
@@ -429,7 +434,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         each.accept(List.copyOf(group));
     }
 
-    // The leader's part.
+    // The following methods run on the catalog leader.
 
     /**
      * Accepts another node's requests. A node that does not lead drops them, and the sender repeats them.

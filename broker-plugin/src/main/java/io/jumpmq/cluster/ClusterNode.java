@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
 
-    /** Log entries between two snapshots; large entries cause one earlier. */
+    /** The number of log entries between two snapshots. A snapshot is taken earlier if the entries are large. */
     private static final int COMMITS_PER_SNAPSHOT = 10_000;
 
     private static final long TICK_MILLIS = 500;
@@ -171,7 +171,8 @@ public final class ClusterNode {
 
     /**
      * Declares that the Raft log was restored from a backup: see {@link RestoreGuard}. Call it before {@link #goOn}.
-     * The action runs when the node has caught up.
+     *
+     * @param clearMark runs when the node has caught up with the cluster
      */
     public void guardRestore(Runnable clearMark) {
         LOG.info("This node was restored from a backup. It needs a leader or all voters before it votes");
@@ -447,7 +448,8 @@ public final class ClusterNode {
             restore.end();
         }
         status.applied(index);
-        loop.atTurnEnd(status::reportToWatchers); // By then, the other loops have been handed the changes.
+        // Report at the end of the turn, when the other loops have been sent this entry's changes.
+        loop.atTurnEnd(status::reportToWatchers);
         waits.update();
         controller.changed();
         if (owners != null) {
@@ -488,8 +490,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Records a new address, name, release or catalog version of this node. The same command starts queue replication
-     * if that had to wait for a queue move.
+     * Proposes this node's member record again if its address, name, release or catalog version has changed. It also
+     * does so when the cluster is ready to begin replicating queues, because that command switches replication on.
      */
     private void updateOwnRecord(ClusterRecord cluster) {
         Member recorded = cluster.member(self);

@@ -51,14 +51,14 @@ final class Engine implements RaftNodeExecutor, Transport {
     private static final int SPEED = 4;
 
     /**
-     * The most entries that may wait for a majority. The engine accepts a few more, because each new leader appends one
-     * of its own.
+     * The most log entries that may be uncommitted at once. MicroRaft's own limit is set slightly higher, because each
+     * new leader appends one entry of its own.
      */
     private static final int MAX_PENDING = 1_000;
 
     /**
-     * An upper bound for an ordinary entry. A snapshot is also taken when the entries exceed this size times the number
-     * of entries between snapshots.
+     * The assumed maximum size of an ordinary log entry. A snapshot is taken early once the entries since the last one
+     * exceed this size times {@code commitsPerSnapshot}.
      */
     private static final long ENTRY_BYTES = 6 << 10;
 
@@ -382,7 +382,8 @@ final class Engine implements RaftNodeExecutor, Transport {
         try {
             task.run();
         } catch (RaftNodeFatalException e) {
-            node.failNode(e); // The engine has already failed the node, unless the guard made the call that threw.
+            // MicroRaft has already stopped itself, unless the call that threw was made by EngineGuard.
+            node.failNode(e);
         } catch (RuntimeException | AssertionError e) {
             LOG.warn("A Raft task failed; the node keeps running", e);
         }
@@ -404,8 +405,8 @@ final class Engine implements RaftNodeExecutor, Transport {
                 execute(task);
             }
         };
-        // Only the leader uses the shared tick. Followers that check at the same moment would all become candidates at
-        // once.
+        // Only the leader aligns this timer with the system clock, to share wake-ups with other timers. Followers that
+        // checked at the same moment would all become candidates at once.
         if (isHeartbeat && isLeader()) {
             loop.scheduleTick(unlessStopped, millis);
         } else {

@@ -50,8 +50,8 @@ public final class EngineCodec implements RaftStoreSerializer {
             WireCodecs.record(NodeId.class).map(Voter::new, Voter::node);
 
     /**
-     * The codec for each property type. It is filled in order, because a model's codec is derived from the earlier
-     * entries.
+     * The codec for each property type of MicroRaft's message and state classes. The order of insertion matters,
+     * because the codec of such a class is built from those added before it.
      */
     private static final Map<Class<?>, Codec<?>> FORMATS = new HashMap<>();
 

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Filters the messages between a node's engine and the network, to work around these faults of the engine:
+ * Filters the messages between MicroRaft (the Raft engine) and the network, to work around these faults of MicroRaft:
  *
  * <ul>
  * <li>A follower acknowledges its commit index when a request starts below it, even beyond the request's last entry. A
@@ -164,8 +164,8 @@ class EngineGuard {
     }
 
     /**
-     * Whether a leader has a different entry than one that this node has applied. A majority had committed it, and has
-     * lost it since.
+     * Whether the leader's request has a different entry at an index that this node has already applied. That means
+     * that a majority has lost a committed entry.
      */
     boolean contradicts(AppendEntriesRequest request, long applied) {
         if (request.getTerm() < term()) {
@@ -182,8 +182,8 @@ class EngineGuard {
     }
 
     /**
-     * Whether two entries differ in term or content. Equal terms prove nothing, because a majority that has forgotten a
-     * term uses its number again.
+     * Whether two entries differ in term or content. Equal terms prove nothing, because nodes that were restored from a
+     * backup may use a term number a second time.
      */
     private static boolean differ(@Nullable LogEntry own, LogEntry other) {
         return own != null

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the exclusive and temporary queues of a node that stays unreachable, so that their names and their share of
- * each ring become free. {@link LocalOwners} is the other side, on the node itself. It runs on the catalog's loop.
+ * Deletes the exclusive and temporary queues of a node that stays unreachable (an <i>eviction</i>), so that their names
+ * and their share of each ring become free. When that node returns, its {@link LocalOwners} closes the affected
+ * connections. This class runs on the catalog's loop.
  *
  * <p>Every node measures how long each member has been unreachable, so a new leader continues the count; only the
  * leader evicts. Time counts only while this node runs and reaches a majority: its own stall or partition says nothing

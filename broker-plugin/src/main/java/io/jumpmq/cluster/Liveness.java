@@ -56,9 +56,9 @@ final class Liveness {
     }
 
     /**
-     * Whether another node should lead the catalog instead of this one. If the leader's link to a node is broken, it
-     * declares that node down. That is the wrong choice while the leader has a disk alarm, because queues then need the
-     * other node's replicas.
+     * Whether this node should transfer the catalog's leadership to another. A catalog leader with a broken link
+     * declares the node at the link's other end down. If the leader has a disk alarm, the leader itself should leave
+     * service instead, because queues need the other node's replicas to confirm messages.
      */
     boolean shouldYieldTo(NodeId other) {
         return hasDiskAlarm && detector.hasLastingCut() && !detector.hasDiskAlarm(other);
@@ -118,8 +118,8 @@ final class Liveness {
     }
 
     /**
-     * Whether this node reaches the leader and is listed as up again. It is not enough that heartbeats no longer show a
-     * broken link, because a node that cannot send soon receives none.
+     * Whether this node reaches the catalog leader and is listed as up again. The absence of heartbeats that show a
+     * broken link proves nothing, because a node that cannot send soon receives no heartbeats at all.
      */
     private boolean hasRejoined(NodeAvailability agreed) {
         NodeId leader = log.leader();

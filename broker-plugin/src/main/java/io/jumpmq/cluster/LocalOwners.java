@@ -29,7 +29,7 @@ final class LocalOwners {
     private final Incarnation self;
     private final ClientConnections connections;
 
-    /** The evictions that this node has acted on. */
+    /** The evicted connections that this node has already dealt with. */
     private final Set<ConnectionId> handled = new HashSet<>();
 
     private long sweptMillis;
@@ -43,8 +43,9 @@ final class LocalOwners {
     }
 
     /**
-     * Closes the connections that the majority has evicted. To be called in the turn that applies the eviction: the client then sees the
-     * close, which starts its recovery, and not a cancelled consumer.
+     * Closes the connections whose exclusive queues the cluster has deleted (see {@link Evictions}). Call it in the
+     * turn that applies the deletion: the client then sees its connection close, which starts its recovery, and not a
+     * cancelled consumer.
      */
     void closeEvicted() {
         Set<ConnectionId> evicted = log.catalog().cluster().evicted(self);

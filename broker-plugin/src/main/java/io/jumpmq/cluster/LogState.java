@@ -8,10 +8,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What a node reports of its Raft log, so that a node restored from a backup can learn what it may have forgotten.
+ * What a node reports of its Raft log, so that a node restored from a backup can learn which entries and votes it may
+ * have lost.
  *
  * @param voters the voters as of the last entry
- * @param elections the latest leader elections that the node has applied
+ * @param elections the latest leader elections that the node has applied, by which nodes check that their logs have the
+ *     same history
  * @param hasEarlierElections whether the node has left out earlier elections, which it reports once it knows that the
  *     receiver needs them
  * @param isRestored whether the node was restored from a backup and has not caught up yet

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's unanswered requests. Each is sent to the leader, and sent again under the same number if it may have been
- * lost.
+ * The catalog requests that this node has proposed and whose results it does not know yet. Each is sent to the catalog
+ * leader, and sent again under the same number if it may have been lost.
  */
 final class OwnRequests {
     /** The size limit of all waiting requests together. Further requests are refused. */
@@ -27,15 +27,18 @@ final class OwnRequests {
     private static final long REPEAT_MILLIS = 2_000;
 
     /**
-     * A large request takes long to evaluate on each node, so its timeouts grow by one second for this many bytes,
-     * which are about 500 queues of an import.
+     * A large request takes long to evaluate on each node, so its timeouts grow by one second per this many bytes. That
+     * is the size of about 500 queue declarations in a definitions import.
      */
     private static final int BYTES_PER_SECOND = 50_000;
 
     private static final class Waiting {
         final byte[] bytes;
 
-        /** The number of outcomes to expect unless one fails. The steps have consecutive request numbers. */
+        /**
+         * The number of outcomes to expect if none is a failure: one per command for a sequence, otherwise one. They
+         * have consecutive request numbers.
+         */
         final int steps;
 
         final List<Outcome> outcomes = new ArrayList<>();
@@ -140,12 +143,15 @@ final class OwnRequests {
         }
     }
 
-    /** Records the outcome of a step, and answers the caller after the last one. */
+    /**
+     * Records the outcome for one request number. The proposer is answered after its request's last outcome, or the
+     * first failure.
+     */
     void answer(long number, Outcome outcome) {
         Long first = waiting.floorKey(number);
         Waiting one = first == null ? null : waiting.get(first);
         if (one == null || number != first + one.outcomes.size()) {
-            return; // The step was evaluated a second time, and its outcome is already recorded.
+            return; // The command was evaluated a second time, and its outcome is already recorded.
         }
         one.outcomes.add(outcome);
         if (one.outcomes.size() == one.steps || !(outcome instanceof Outcome.Committed)) {
@@ -162,7 +168,7 @@ final class OwnRequests {
         }
     }
 
-    /** Answers as many steps of one request as have a known outcome. */
+    /** Records the known outcomes of one request; a sequence has one for each command. */
     private void answerKnown(long first, LongFunction<@Nullable Outcome> outcomes) {
         for (Waiting one = waiting.get(first); one != null; one = waiting.get(first)) {
             long next = first + one.outcomes.size();

@@ -197,7 +197,7 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     void addWatcher(NodeId node, long index) {
-        if (log.alarm().isEmpty()) { // Otherwise this node will never reach the index.
+        if (log.alarm().isEmpty()) { // A node that has stopped following the log will never reach the index.
             watchers.add(new Watcher(node, index));
         }
     }
@@ -251,8 +251,8 @@ final class PeerStatus implements AppliedWaits.Members {
     }
 
     /**
-     * A member's role in Raft. After a restart the engine treats the last membership change as uncommitted, so without
-     * a leader this includes uncommitted voters.
+     * A member's role in Raft. While there is no leader, uncommitted voters count as voters, because after a restart
+     * MicroRaft treats the last membership change as uncommitted.
      */
     private static MemberState.Role role(Engine engine, NodeId member) {
         NodeId leader = engine.leader();

@@ -45,7 +45,7 @@ final class RestoreGuard {
     private @Nullable Runnable clearMark;
     private long committedIndex;
 
-    /** Guards this node until {@link #end}, which runs the action. */
+    /** Activates the guard until {@link #end} is called, which then runs the given action. */
     void begin(Runnable newClearMark) {
         clearMark = newClearMark;
     }
@@ -104,7 +104,7 @@ final class RestoreGuard {
                 .orElse(0);
     }
 
-    /** Whether a message may pass to or from this node's engine. */
+    /** Whether this node may receive or send a Raft message. */
     boolean admits(RaftMessage message, boolean isIncoming) {
         if (!isActive()) {
             return true;

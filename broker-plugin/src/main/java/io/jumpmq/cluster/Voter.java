@@ -3,7 +3,7 @@ package io.jumpmq.cluster;
 import io.jumpmq.broker.node.NodeId;
 import io.microraft.RaftEndpoint;
 
-/** A node's identity in the engine. Its vote belongs to this identity, whatever its address is. */
+/** A node's id as a MicroRaft endpoint. The node's vote belongs to this id, whatever its address is. */
 record Voter(NodeId id) implements RaftEndpoint {
     @Override
     public Object getId() {

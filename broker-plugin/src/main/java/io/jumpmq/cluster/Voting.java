@@ -72,7 +72,8 @@ final class Voting {
         List<NodeId> ready = group.stream()
                 .filter(node -> !voters.contains(node) && hasCaughtUp(engine, node))
                 .toList();
-        int wanted = voters.size() % 2 == 0 ? 1 : 2; // An even number of voters is only a transition.
+        // Promote learners in pairs, so that the number of voters is even only briefly.
+        int wanted = voters.size() % 2 == 0 ? 1 : 2;
         if (!removed.isEmpty()) {
             engine.change(removed.get(0), MembershipChangeMode.REMOVE_MEMBER);
         } else if (ready.size() >= wanted && voters.size() + wanted <= Cluster.MAX_VOTERS) {

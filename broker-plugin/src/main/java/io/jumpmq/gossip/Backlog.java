@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Frames that wait to be gossiped. Each is sent a number of times that depends on the cluster's size. A frame replaces
- * an older one with the same key, so the backlog is bounded by the number of keys. When the bandwidth ceiling limits a
- * round, the least transmitted frames go first.
+ * an older one with the same key, so the backlog is bounded by the number of keys. When the bandwidth limit does not
+ * allow all frames to be sent, the least transmitted ones go first.
  */
 final class Backlog<K> {
     private static final class Entry {
@@ -55,8 +55,8 @@ final class Backlog<K> {
     }
 
     /**
-     * Sends one round, and returns the number of frames sent. If there is no receiver, it drops all frames; members
-     * that join later get them through repair.
+     * Sends the waiting frames to a few peers, and returns the number of frames sent. If there is no receiver, it drops
+     * all frames; members that join later get them through {@link Repair}.
      */
     int transmit(Predicate<Member> eligible, long nowMillis) {
         List<Member> receivers = entries.isEmpty() ? List.of() : context.pickForPush(eligible);

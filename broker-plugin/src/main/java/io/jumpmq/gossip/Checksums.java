@@ -1,6 +1,10 @@
 package io.jumpmq.gossip;
 
-/** Checksums of a set of versioned entries, in buckets by key. They do not depend on the order of changes. */
+/**
+ * Checksums of a set of versioned entries, by which two members find the entries in which they differ. The entries are
+ * grouped into buckets by the hash of their keys, and each bucket has one checksum. The checksums do not depend on the
+ * order of changes.
+ */
 final class Checksums {
     static final int BUCKETS = 16;
 

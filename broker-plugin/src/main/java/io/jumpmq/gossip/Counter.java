@@ -33,7 +33,8 @@ public enum Counter {
     /** Datagrams that failed authentication, because they were forged, damaged or truncated. */
     DROPPED_FORGED,
     /**
-     * Datagrams that were received before, sent by an earlier generation, or meant for another member or generation.
+     * Datagrams that were received before, sent before their sender's last restart, or meant for another member or an
+     * earlier run of this one.
      */
     DROPPED_REPLAYED,
     /** Authentic datagrams with malformed content. */

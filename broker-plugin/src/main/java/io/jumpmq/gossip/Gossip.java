@@ -195,7 +195,9 @@ public final class Gossip {
         Member known = table.get(id);
         Member self = table.self();
         if (known != null && known.generation() > generation) {
-            if (receiver == Peer.ANY) { // The sender's clock was set back, so tell it to use a later generation.
+            // The sender has restarted with a lower generation, because its clock was set back. Send it the known
+            // record, so that it raises its generation.
+            if (receiver == Peer.ANY) {
                 outbox.send(peer, known.frame(FrameType.REPAIRED_MEMBER));
             }
             throw new DropException(Counter.DROPPED_REPLAYED);

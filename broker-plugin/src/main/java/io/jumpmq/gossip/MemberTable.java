@@ -10,8 +10,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All members, this one included, in the order of their ids. An entry costs one reference, so the tables in one process
- * can share their records.
+ * All gossip members, this one included, in the order of their ids. It holds only references to immutable records, so
+ * that several tables in one process can share them.
  */
 final class MemberTable {
     /** The number of random draws for each wanted member, after which the table is scanned instead. */
@@ -125,9 +125,9 @@ final class MemberTable {
     }
 
     /**
-     * Picks the receivers of a push: the next member of this region, a random one of this region, and others from
-     * anywhere. Purely random pushes would miss 2 % of the members; the first choice makes every member some other
-     * member's receiver.
+     * Picks the receivers of a push: the next member of this region in the order of ids, a random one of this region,
+     * and others from anywhere. Purely random choices would miss 2 % of the members; always including the next one
+     * ensures that every member has a sender.
      */
     List<Member> pickForPush(int count, Predicate<Member> eligible) {
         List<Member> picked = new ArrayList<>(count);

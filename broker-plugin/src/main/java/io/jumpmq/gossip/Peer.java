@@ -3,7 +3,8 @@ package io.jumpmq.gossip;
 /**
  * The sender or receiver of a datagram.
  *
- * @param tag identifies a member and its generation, so that no other member accepts a replay of the datagram
+ * @param tag identifies a member and its current run (its generation). A datagram carries its receiver's tag, so that
+ *     no other member or later run accepts a replay of it
  */
 record Peer(Address address, int tag) {
     /** The tag for an unknown member. */

@@ -3,7 +3,9 @@ package io.jumpmq.gossip;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Detects replayed datagrams by remembering the newest serial numbers of each sender's newest generation. */
+/**
+ * Detects replayed datagrams by remembering the newest serial numbers that each sender has used since its last restart.
+ */
 final class ReplayFilter {
     /**
      * How many serial numbers are remembered per sender. A datagram is dropped if this many later ones have overtaken

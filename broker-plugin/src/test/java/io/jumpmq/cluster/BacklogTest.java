@@ -205,7 +205,7 @@ class BacklogTest {
     }
 
     @Test
-    void theFirehoseSendsNothingToAnOverloadedNode() {
+    void theFirehoseStopsSendingToANodeWithAMemoryAlarm() {
         declare(home, "q", Map.of());
         declare(other, "trace", Map.of());
         connect(other).send(CHANNEL, new Method.QueueBind("trace", "amq.rabbitmq.trace", "#", false, FieldTable.EMPTY));

@@ -365,7 +365,8 @@ final class ClusterStory extends Story {
                                 broker.operator()));
             case 8 -> ask(node, bindTo("amq.fanout", queue, broker), bindTo("amq.direct", queue, broker));
             case 9, 10 -> askEach(node, queue, weight);
-            case 11 -> // A few of these make each node take a snapshot by size, at an index of its own.
+            // A few such large entries make each node take an early snapshot, at a different log index on each node.
+            case 11 ->
                 ask(
                         node,
                         new Command.SetGlobalParameter("large", "x".repeat(random.nextInt(MAX_ENTRY_BYTES))),
@@ -426,7 +427,8 @@ final class ClusterStory extends Story {
         cluster.await("the first has its catalog back", 60_000, cluster.nodes().get(0)::hasBegun);
         forgetLost();
         cluster.await("all are the same", 60_000, this::haveConverged);
-        // This gives the nodes time to compare rings. A status from a half-open link stays until the link times out.
+        // Give the nodes time to compare their rings. An alarm that was reported over a half-open link stays visible
+        // until the link times out.
         cluster.run(2_000);
         cluster.await("nobody knows of an alarm", 2 * Links.SILENCE_MILLIS, this::isFreeOfAlarms);
     }

@@ -192,8 +192,8 @@ final class ClusteredNode {
     }
 
     /**
-     * Whether another node has all of this one's Raft log. Otherwise a restored copy of this one's disks must be marked
-     * as restored.
+     * Whether another node has all of this one's Raft log. If none has, this node must be told when it is restored from
+     * a copy of its disks.
      */
     boolean isLogCoveredBy(ClusteredNode other) {
         return raftStore.isCoveredBy(other.raftStore);
@@ -280,7 +280,9 @@ final class ClusteredNode {
             later(cluster.join("node-" + member.get().place, 1, raftStore), this::release, () -> join(cluster, member));
         }
 
-        /** Asks the cluster to delete the transient objects of its earlier incarnations. */
+        /**
+         * Records this node's start in the catalog, which deletes the transient objects of its earlier incarnations.
+         */
         private void release() {
             later(storage.cluster().recordStart(node.broker(), storage.messages()), () -> begun = true, this::release);
         }

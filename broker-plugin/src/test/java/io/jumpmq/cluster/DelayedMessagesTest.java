@@ -140,7 +140,7 @@ class DelayedMessagesTest {
     }
 
     @Test
-    void aDrainedNodeHandsOverWithoutDuplicates() {
+    void aDrainedNodeTransfersLeadershipWithoutDuplicates() {
         bind(other, "q", QUORUM);
         publish(third, 40, 500);
 

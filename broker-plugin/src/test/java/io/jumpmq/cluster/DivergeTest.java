@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * A leader is cut off with commands that no other node has, and returns while all nodes serve reads. Its commands must
- * be discarded, because others have taken their indexes. An engine that commits on an empty append request would apply
- * them.
+ * Tests a leader that is cut off with commands that no other node has, and returns while all nodes serve reads. Its
+ * commands must be discarded, because other commands were committed at their indexes. A Raft implementation that
+ * commits on an empty append request would apply them.
  */
 class DivergeTest {
     private static final int SEEDS = Integer.getInteger("raft.seeds", 60);
@@ -29,7 +29,7 @@ class DivergeTest {
     }
 
     @Test
-    void theTestDetectsAnEngineThatCommitsWithoutCheckingThePreviousEntry() {
+    void theTestDetectsAFollowerThatCommitsWithoutCheckingThePreviousEntry() {
         assertThatThrownBy(() -> {
                     for (long seed = 1; seed <= 20; seed++) {
                         diverge(seed, EnumSet.of(Flaw.UNCHECKED_COMMITS));

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The shortest known scenarios in which the unguarded engine stops making progress although a majority is up. */
+/**
+ * The shortest known scenarios in which MicroRaft, without JumpMQ's workarounds, stops making progress although a
+ * majority is up.
+ */
 class EngineStallsTest {
     private static final SimulatedNetwork.Kind LOSING = new SimulatedNetwork.Kind(true, false);
 
@@ -47,7 +50,8 @@ class EngineStallsTest {
         SimulatedNode first = cluster.awaitLeader();
         SimulatedNode second = others(cluster, first).get(0);
 
-        // A restart leaves the node no entries before its snapshot; its next snapshot would keep a hundred.
+        // After a restart the node has no entries before its snapshot, but its next snapshot would claim to keep a
+        // hundred.
         appendSlowly(cluster, first, 1, 10);
         second.start();
         appendSlowly(cluster, first, 2, 10);

@@ -136,7 +136,7 @@ class EngineTest {
      * would erase.
      */
     @Test
-    void theEngineSendsNothingAfterAFailedFlush() {
+    void noRaftMessageIsSentAfterAFailedFlush() {
         Engine engine = follower();
         store.fails = true;
         engine.receive(append(0, List.of(ENTRY)));

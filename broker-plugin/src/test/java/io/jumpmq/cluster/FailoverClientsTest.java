@@ -137,7 +137,7 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
-    void aHandOverWaitsForDeadLettersInFlight() throws IOException {
+    void aLeaderTransferWaitsForDeadLettersInFlight() throws IOException {
         start(3, Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
         QueueHistory dead = cluster.declare(otherFollower, "dead", Map.of("x-queue-type", "quorum"));
         publish(leader, 1);
@@ -151,7 +151,7 @@ class FailoverClientsTest extends ReplicationScenario {
     }
 
     @Test
-    void aHandOverMarksNoMessageAsRedelivered() throws IOException {
+    void aLeaderTransferMarksNoMessageAsRedelivered() throws IOException {
         start(3);
         List<String> names = publish(leader, 4);
         QueueClient consumer = hold(leader, 2);

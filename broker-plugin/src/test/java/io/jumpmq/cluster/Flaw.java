@@ -34,7 +34,10 @@ enum Flaw {
     CHANGES_DURING_TRANSFER,
     /** An entry is committed when only half of an even number of voters have it. */
     HALF_COMMITS,
-    /** A restart reads whether the node votes from the engine's own record, even if the snapshot says otherwise. */
+    /**
+     * After a restart, a node takes whether it is a voter from MicroRaft's stored endpoint state, even if its snapshot
+     * says otherwise.
+     */
     VOTER_BESIDE_SNAPSHOT;
 
     /** No flaws. */

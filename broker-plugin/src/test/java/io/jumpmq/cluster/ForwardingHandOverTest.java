@@ -100,7 +100,7 @@ class ForwardingHandOverTest {
     }
 
     @Test
-    void aRedriveInFlightDelaysTheHandOverAndLaterOnesAreLeftToTheNextLeader() {
+    void aRedriveInFlightDelaysALeaderTransferAndLaterOnesAreLeftToTheNextLeader() {
         client.send(CHANNEL, declaration("dead", Map.of("x-queue-type", "quorum")));
         cluster.run(3_000);
         run(new Command.RemoveReplica("/", "dead", third.id()));

@@ -95,7 +95,7 @@ class FullDestinationTest {
 
     @ParameterizedTest
     @CsvSource({"later, full", "amq.fanout, full", "amq.fanout, unbound"})
-    void messagesThatWaitDelayNoOtherQueue(String exchange, String key) {
+    void messagesThatWaitForAFullQueueDelayNoOtherQueue(String exchange, String key) {
         declare(1, "full", Map.of("x-max-length", 0, "x-overflow", "reject-publish-dlx")); // No dead-letter exchange.
 
         publish(exchange, key, 100);

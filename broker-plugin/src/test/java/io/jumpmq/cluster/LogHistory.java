@@ -77,8 +77,11 @@ final class LogHistory {
         };
     }
 
-    /** Whether these changes install a snapshot. Such changes have no separate list with history entries. */
-    @SuppressWarnings("ReferenceEquality") // Equal lists could also mean that a decision has no history entries.
+    /**
+     * Whether these changes install a snapshot. Only then is the list without ring history entries the same object as
+     * the list with them.
+     */
+    @SuppressWarnings("ReferenceEquality") // Equal lists could also mean that a request added no ring history.
     private static boolean isDifference(CatalogLog.Decision decision) {
         return decision.changes() == decision.noted();
     }

@@ -40,7 +40,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     private RingClient connect(ClusteredNode node) {
-        // These numbers put all clients on the first loop.
+        // Connection numbers that are multiples of 6 put all clients on the first loop.
         RingClient client = new RingClient(node.broker(), 6 * (clients.size() + 1));
         clients.add(client);
         return client;
@@ -160,7 +160,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     /** Breaks the third node's lanes, so that the answers in them are lost and it resends. */
     private void loseAnswers(boolean leaderFails) {
         if (leaderFails) {
-            // Wait until the third node is out of sync: as the next leader, it would lack all that it has missed.
+            // Wait until the third node has left the in-sync set, so that it cannot become the next leader.
             cluster.await(
                     "the third node's removal",
                     () -> !stable.broker()

@@ -71,7 +71,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void anEmptyQueueKeepsItsGateAfterACrash() throws IOException {
+    void aQueueThatWasEmptyAtACrashStillHoldsMessagesForItsRingWait() throws IOException {
         start(Map.of());
         RingClient consumer = consume("b");
         publisher.publish("", "b", "direct", 0);
@@ -147,7 +147,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void aQueueRestoresAnEpochThatTheCatalogHasLost() throws IOException {
+    void publishesWaitUntilAQueueHasRestoredItsEpochInTheCatalog() throws IOException {
         start(Map.of());
         moveTo("b");
         ack(consume("a"), "old");
@@ -168,7 +168,7 @@ class OrderedRingTest extends SimulatedRing {
     }
 
     @Test
-    void aQueueThatNeverDrainsBlocksRingChangesAfterAThousandButCanBeDeleted() throws IOException {
+    void aQueueWithAThousandUnfinishedRingWaitsBlocksRingChangesButCanBeDeleted() throws IOException {
         start(Map.of());
         Catalog catalog = new Catalog(node.broker().catalog().exchangeTypes(), CatalogObserver.NONE);
         catalog.applyAll(node.broker().catalog().snapshot());

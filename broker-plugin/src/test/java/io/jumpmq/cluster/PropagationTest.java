@@ -162,7 +162,7 @@ class PropagationTest {
     }
 
     @Test
-    void largeRequestsDoNotDisplaceEachOtherOnALane() {
+    void twoLargeRequestsAtOnceAreBothAnsweredWithoutAResend() {
         FieldTable large = FieldTable.of(Map.of("note", "x".repeat(2_000_000)));
         CompletableFuture<?> both =
                 CompletableFuture.allOf(administer(follower, "one", large), administer(follower, "two", large));

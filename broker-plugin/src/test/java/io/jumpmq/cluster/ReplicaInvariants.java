@@ -113,8 +113,8 @@ final class ReplicaInvariants {
     }
 
     /**
-     * Forgets what seemed safe just before a replica joined the in-sync set. The leader was already waiting for that
-     * replica, which no catalog shows.
+     * Discards the deletions and delivery counts that were recorded as safe just before a replica joined the in-sync
+     * set. They may not have been safe: the leader waits for a joining replica before any catalog shows it as in sync.
      */
     private void forgetWhatANewcomerDelayed(List<Replica> inSync) {
         Set<NodeId> now = new HashSet<>();

@@ -69,7 +69,7 @@ class ReplicationRulesTest extends ReplicationScenario {
     // A confirm, purge-ok and commit-ok mean that their records are safe.
 
     @Test
-    void aDeliveredMessageIsConfirmedEarlyOnlyOnceItIsAcknowledged() throws IOException {
+    void anUnflushedMessageIsConfirmedWhenItIsAcknowledgedButNotWhenItIsDelivered() throws IOException {
         start(3);
         cluster.followers(queue).forEach(faults::stallDisk);
         QueueClient publisher = send(leader);

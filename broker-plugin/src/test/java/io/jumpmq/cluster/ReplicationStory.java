@@ -388,7 +388,8 @@ final class ReplicationStory extends Story {
      * which replica ran last.
      */
     private void restore() throws IOException {
-        // A restored node takes its incarnation number from the clock, in seconds.
+        // A restored node takes its incarnation number from the clock, in seconds, so some must pass after its last
+        // start.
         if (image == null || hasWiped || cluster.nowMillis() - victimStartMillis < RESTORE_MILLIS) {
             return;
         }

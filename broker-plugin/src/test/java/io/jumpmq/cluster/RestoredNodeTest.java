@@ -206,7 +206,7 @@ class RestoredNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void afterManyElectionsAnAbsentNodeAndANewOneJoin() throws IOException {
+    void aNodeThatMissedManyElectionsRejoinsAndANewNodeJoins() throws IOException {
         start(3);
         faults.crash(otherFollower);
         for (int i = 0; i < 35; i++) {

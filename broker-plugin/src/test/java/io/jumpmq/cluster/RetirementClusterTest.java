@@ -83,8 +83,9 @@ class RetirementClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void itEndsAlthoughThePublisherIsFasterThanTheMove() throws IOException {
-        start(Map.of("x-max-length", 1_000_000, "x-overflow", "reject-publish")); // One message per round trip.
+    void aRetirementEndsAlthoughThePublisherIsFasterThanTheMove() throws IOException {
+        // With this overflow mode, the retirement moves one message per round trip.
+        start(Map.of("x-max-length", 1_000_000, "x-overflow", "reject-publish"));
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(10, 0, 0));
         cluster.command(stable, RingCommands.retire("a"));
         String padding = " ".repeat(30_000);
@@ -98,7 +99,7 @@ class RetirementClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void aConsumerOnAnotherNodeLetsAnAbandonedQueueRetire() throws IOException {
+    void aQueueWithoutConsumersRetiresOnceAQueueOnAnotherNodeHasOne() throws IOException {
         start();
         Policy policy = Policy.of("p", "", Policy.Target.EXCHANGES, 0, Map.of("retire-after", 1_000), false);
         cluster.command(stable, new Command.SetPolicy(SimulatedNode.VHOST, policy));
@@ -110,7 +111,7 @@ class RetirementClusterTest extends ReplicationScenario {
     }
 
     @Test
-    void aDetourThatCannotEndReopens() throws IOException {
+    void aRetiringQueueAcceptsPublishesAgainIfItsLastMessagesCannotMove() throws IOException {
         start();
         cluster.command(stable, RingCommands.retire("a"));
         long epoch = retirements().get(0).epoch();

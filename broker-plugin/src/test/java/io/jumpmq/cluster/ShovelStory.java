@@ -25,9 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * One seed's story of two shovels in a row, on three whole brokers. Publishers feed a ring, which is the first source, or whose only queue is
- * that source. Operators restart and redefine shovels, move leaders and drain nodes. In most stories, nodes also crash, stall and
- * are partitioned, and some end with a node dead for good.
+ * A seeded simulation of two shovels in a row, on three whole brokers. Publishers feed a ring; the first shovel reads
+ * from that ring, or from its only queue. Operators restart and redefine shovels, move leaders and drain nodes. With
+ * most seeds, nodes also crash, stall and are partitioned, and some runs end with a node permanently down.
  *
  * <p>In the end each shovel must run on exactly one node, and every confirmed message must have arrived. Without
  * failures, each must have arrived once and in order.

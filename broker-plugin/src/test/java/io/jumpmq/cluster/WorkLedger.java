@@ -31,7 +31,7 @@ final class WorkLedger {
         FATAL
     }
 
-    /** One message. A consumer's copy of it is another job with the same id. */
+    /** One message. When a consumer publishes it again to retry it, that copy is another job with the same id. */
     static final class Job {
         final String name;
         final String key;
@@ -76,7 +76,10 @@ final class WorkLedger {
 
     private int processed;
 
-    /** A retirement may have moved the jobs below this number. Moved messages bypass deduplication. */
+    /**
+     * The jobs below this number may have been moved to another queue when their queue was retired. Moved messages
+     * bypass deduplication.
+     */
     private int retiredBelow;
 
     WorkLedger(EventCounts counts, Consumer<String> trace) {

@@ -17,7 +17,7 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         if (random.nextInt(4) == 0) {
             arguments.put("x-single-active-consumer", true);
         } else if (isQuorum && random.nextInt(3) == 0) {
-            // The type's default retry delays would outlast the simulation.
+            // The default retry delays of x-queue-type=elastic would outlast the simulation.
             arguments.putAll(Map.of(
                     "x-queue-type", "elastic", "x-delivery-limit", DELIVERY_LIMIT, "x-delayed-retry-max", 1_000));
         } else {

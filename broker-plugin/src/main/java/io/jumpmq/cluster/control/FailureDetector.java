@@ -70,8 +70,8 @@ public final class FailureDetector {
     /**
      * Adds the time since the last call to each peer's silence.
      *
-     * @param expectsAll whether a node that was never heard can time out. It is false while the cluster has no leader,
-     *     because such a node may be waiting for one to record its start
+     * @param expectsAll whether a node that was never heard can time out. It is false while the catalog has no leader,
+     *     because such a node may be waiting for a leader to record that the node has started
      */
     public void advance(long nowMillis, boolean expectsAll) {
         long step = Math.min(gapMillis(nowMillis), MAX_STEP_MILLIS);
@@ -178,7 +178,10 @@ public final class FailureDetector {
                 .map(Peer::node);
     }
 
-    /** The other end of a lasting cut, if the cluster continues with that node and without this one. */
+    /**
+     * The node at the other end of this node's lasting cut, if the cluster keeps that node in service instead of this
+     * one.
+     */
     public Optional<NodeId> cutOffFrom(NodeAvailability agreed) {
         return behindCut(LASTING_CUT_MILLIS)
                 .filter(node -> isLeader(node) || (agreed.isUp(node) && !agreed.isUp(self.node())))
@@ -186,8 +189,8 @@ public final class FailureDetector {
     }
 
     /**
-     * Whether a peer's heartbeat names this node as the catalog's leader. A node that is cut off from the leader needs
-     * this, because it cannot read in the catalog that it was declared down.
+     * Whether any peer's heartbeat names the given node as the catalog leader. This is how a node learns that it is cut
+     * off from the leader, since its own catalog then no longer shows that it was declared down.
      */
     private boolean isLeader(NodeId node) {
         return current().anyMatch(witness -> node.equals(witness.last().leader()));

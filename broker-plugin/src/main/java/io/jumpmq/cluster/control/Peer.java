@@ -91,7 +91,7 @@ final class Peer {
         return isUnresponsive;
     }
 
-    /** The time since the recorded incarnation was heard. */
+    /** The time since the last heartbeat from the peer's incarnation that the catalog has recorded. */
     long absentMillis() {
         return absentMillis;
     }

@@ -4,8 +4,8 @@ import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.LeaderPort;
 
 /**
- * One event loop's session with one leader of a queue, from one resumption to the next. An answer that belongs to an
- * earlier attachment is ignored.
+ * The connection state between one event loop and one leader of a queue. It begins when the loop sends a resumption,
+ * and ends when that leader or the lane to it is lost. Answers that belong to an earlier attachment are ignored.
  *
  * <pre>
  * RESUMING -> OPEN -> FINISHING -> ENDED

@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loop's open requests for publish credit from a clustered queue. A request is granted when the leader has granted
- * it and all earlier publishes are answered, since the loop keeps those in memory.
+ * One loop's pending requests for publish credit from a clustered queue. Credit is granted only when the leader has
+ * granted it and has answered all earlier publishes, because the loop keeps unanswered publishes in memory.
  */
 final class CreditRequests {
     private static final class Request {

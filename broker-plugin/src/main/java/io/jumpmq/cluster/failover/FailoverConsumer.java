@@ -34,10 +34,12 @@ final class FailoverConsumer {
     private long servedEpoch = -1;
     private int prefetch;
 
-    /** Whether the session last asked that deliveries need credit. */
+    /**
+     * Whether the client's session last asked that deliveries be limited by credit, as well as by the prefetch count.
+     */
     private boolean needsCredit;
 
-    /** Whether the leader last confirmed that deliveries need credit. */
+    /** Whether the leader last confirmed that it limits deliveries by credit. */
     private boolean usesCredit;
 
     /** The credit that the session has given, and that is neither used nor returned. */
@@ -113,7 +115,10 @@ final class FailoverConsumer {
         }
     }
 
-    /** Reports bytes as written to the client, but no more than the current leader has delivered. */
+    /**
+     * Tells the leader that delivered bytes have been written to the client's socket, so that it may send more. Bytes
+     * that an earlier leader delivered are not reported.
+     */
     void written(int bytes) {
         Binding bound = serving();
         if (bound != null && bound.windowBytes > 0) {
@@ -231,8 +236,8 @@ final class FailoverConsumer {
                 owner.resigned(leader);
                 return;
             }
-            // The session was already answered; this was a second subscription, at a leader that cannot resume
-            // consumers.
+            // The consumer was accepted before, so the session needs no answer. It subscribed again only because this
+            // leader cannot resume consumers.
             if (isAccepted) {
                 if (outcome != ConsumeOutcome.ACCEPTED && owner.consumers.remove(FailoverConsumer.this)) {
                     fail(outcome == ConsumeOutcome.QUEUE_DELETED);

@@ -192,7 +192,10 @@ public final class FailoverQueue implements QueuePort {
         }
     }
 
-    /** Publishes a message of an unfinished move. It bypasses the {@link MoveWait}, which waits for these messages. */
+    /**
+     * Publishes a message that is being moved here from the queue's former node. It bypasses the {@link MoveWait},
+     * which holds all other publishes until these messages have arrived.
+     */
     public void publishMoved(Loop from, Publication publication) {
         on(from).publishes.add(publication.message(), publication);
     }
@@ -213,8 +216,8 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /**
-     * The publish window, which is 0 if the leader's is 0 or this node is out of memory: unanswered publishes are kept
-     * here too.
+     * How many bytes of publish credit a publisher gets at a time. It is 0 if the leader grants none, or if this node
+     * is out of memory, because this node keeps each publish until it is answered.
      */
     @Override
     public int creditWindow() {

@@ -31,8 +31,8 @@ public record LeaderLocation(ReplicaSet replicas, boolean isHere, Supplier<Leade
     }
 
     /**
-     * Whether the queue has leader epochs. In epoch 0 no other leader can take over its log, so there is no need to
-     * wait until writes are safe.
+     * Whether the queue is replicated, which is when its leader epoch is above 0. In epoch 0 no other leader can take
+     * over its log, so there is no need to wait until writes are safe.
      */
     boolean isReplicated() {
         return epoch() > 0;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One loop's unanswered work for one queue, which is kept in {@link Publishes}, {@link OriginConsumers}, {@link
  * Settlements} and {@link Requests}. This class gives them an {@link Attachment} to the leader, and decides how long
- * they wait for one.
+ * they wait for one. A <i>checkpoint</i> is a request that the leader answers once all that the loop has sent is safe.
  *
  * <p>Work waits for a quorum queue until it has been down for {@link FailoverQueue#TIMEOUT_MILLIS}, and for a classic
  * queue only during a leader transfer. After that, each new operation gets one attempt to reach a leader, and fails if
@@ -40,7 +40,7 @@ final class OriginQueue {
 
     /**
      * The maximum age of {@link #position} when a publish is sent. To recognize a resend, the next leader reads all
-     * messages from that position on.
+     * messages from that position on, so an old position would make it read many.
      */
     private static final long STALE_POSITION_MILLIS = 1_000;
 
@@ -174,7 +174,8 @@ final class OriginQueue {
         if (attachment == null) {
             resume();
         } else {
-            checkpoint(); // This fails if the node has started a new leader of the queue.
+            // The checkpoint fails if the leader's node has restarted the queue, which leads to a resumption.
+            checkpoint();
         }
     }
 
@@ -206,7 +207,7 @@ final class OriginQueue {
     void laneLost(NodeId node) {
         Attachment current = attachment;
         if (!route.isReplicated() && route.node().equals(node)) {
-            // Publishes that wait behind a resumption are lost with the link too.
+            // Also fail the publishes that were not sent yet because they waited for the resumption.
             publishes.fail(PublishOutcome.UNKNOWN);
 
             giveUp();
@@ -228,7 +229,9 @@ final class OriginQueue {
 
     private void resume() {
         if (!route.isReplicated()) {
-            settlements.fail(); // Without leader epochs, a position may now belong to another message.
+            // An unreplicated queue may reuse positions after a restart, so earlier deliveries can no longer be
+            // settled.
+            settlements.fail();
         }
         pause().isRetryScheduled = false;
         Attachment next = new Attachment(this, route);
@@ -300,7 +303,8 @@ final class OriginQueue {
     // Checkpoints.
 
     /**
-     * Schedules a {@link #checkpoint} for what was just sent. All queues use the same tick, and so share a disk flush.
+     * Schedules a {@link #checkpoint} for what was just sent. The checkpoints of all queues are due at the same
+     * moments, so that they share a disk flush.
      */
     void checkpointSoon() {
         if (nextCheckpoint == null) {

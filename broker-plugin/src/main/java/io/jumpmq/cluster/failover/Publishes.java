@@ -15,13 +15,16 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One loop's unanswered publishes to one queue: numbered, kept, and sent in order to each leader until one answers. */
+/**
+ * The publishes from one loop to one queue that have no outcome yet. They are numbered and kept, and are resent in
+ * order to each new leader until one reports their outcome.
+ */
 final class Publishes {
 
     private static final class Kept {
         final Message message;
 
-        /** Null if the publisher wants no answer. */
+        /** Null if the publisher wants no confirm. */
         final @Nullable Publication publication;
 
         /** How many leaders may have enqueued the message. */
@@ -90,9 +93,9 @@ final class Publishes {
     }
 
     /**
-     * Keeps a publish until it is answered, and sends it as soon as there is a leader.
+     * Keeps a publish until the leader reports its outcome, and sends it as soon as there is a leader.
      *
-     * @param publication null if the publisher wants no answer
+     * @param publication null if the publisher wants no confirm
      */
     void add(Message message, @Nullable Publication publication) {
         Attachment leader = owner.attachment();

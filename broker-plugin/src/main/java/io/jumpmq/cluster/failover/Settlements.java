@@ -20,9 +20,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deliveries that one loop has received from one queue, until their settlements are safe. A delivery is identified
- * by an <i>attempt</i> number. The session gets one that is assigned here and survives failovers. Each leader assigns
- * its own, when it delivers the message or grants this loop's <i>claim</i> to it in a resumption.
+ * Tracks the deliveries that one loop has received from one queue, until their settlements are safe. The loop learns
+ * that from a <i>checkpoint</i>, a request that the leader answers once all earlier ones are safe.
+ *
+ * <p>A delivery is identified by an <i>attempt</i> number. The client's session gets a number that is assigned here and
+ * survives failovers. Each leader assigns its own, when it delivers the message or grants this loop's <i>claim</i> to
+ * it in a resumption.
  */
 final class Settlements {
     private static final byte[] EMPTY = {};
@@ -54,7 +57,10 @@ final class Settlements {
         /** Whether a leader has refused the claim to this delivery, so that its settlement is ignored. */
         private boolean isVoid;
 
-        /** Whether the leader lacks the message, so that its settlement only frees its bucket. */
+        /**
+         * Whether the new leader of an elastic queue lacks this message. Settling it then only lets other consumers
+         * receive its bucket's messages.
+         */
         private boolean holdsBucketOnly;
 
         private Held(Delivery delivery, @Nullable FailoverConsumer consumer) {
@@ -228,7 +234,7 @@ final class Settlements {
             owner.checkpointSoon();
         } else if (!isCheckpointDue) {
             isCheckpointDue = true;
-            // This runs after the other settlements of the same transaction.
+            // Defer the checkpoint, so that it also covers the remaining settlements of the same transaction.
             owner.loop.send(owner.loop, Settlements::checkpoint, this);
         }
     }
@@ -238,12 +244,14 @@ final class Settlements {
         owner.checkpoint();
     }
 
-    /** How many final settlements were sent so far. */
+    /** How many acknowledgements and rejections without requeue were sent so far. */
     long sentCount() {
         return sentCount;
     }
 
-    /** Reports the first {@code count} final settlements as safe, because a checkpoint has covered them. */
+    /**
+     * Reports the first {@code count} acknowledgements and rejections as safe, because a checkpoint has covered them.
+     */
     void safe(long count) {
         while (unsafe.size() > sentCount - count) {
             report(unsafe.remove(), true);
@@ -323,7 +331,8 @@ final class Settlements {
 
     void sendWaiting(Attachment leader) {
         if (!unsafe.isEmpty()) {
-            owner.checkpoint(); // This covers the settlements that were sent while the position was refreshed.
+            // This covers the settlements that were sent while the attachment was in the state REFRESHING.
+            owner.checkpoint();
         }
         Map<Settlement, List<Delivery>> byKind = new LinkedHashMap<>();
         for (Held held : unsent) {

@@ -7,10 +7,10 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the deliveries of one {@link Attachment} after this process has {@linkplain Stalls stalled}. They may have
+ * Holds back the deliveries from one queue leader after this process has {@linkplain Stalls stalled}. They may have
  * waited in a socket while their leader requeued them, or come from a leader on this node that has been replaced. So
- * they wait until the leader has answered a request that was sent after the stall. For a quorum queue that request is a
- * checkpoint, which the leader cannot answer without its followers.
+ * they wait until the leader has answered a request that was sent after the stall. For a quorum queue that request is
+ * one that the leader cannot answer without its followers.
  */
 final class StallGate {
     private final OriginQueue owner;
@@ -70,8 +70,8 @@ final class StallGate {
 
     private void verify() {
         long sentMillis = loop.nowMillis();
-        // Release the deliveries at the timeout. A leader that is neither replaced nor cut off by then only has trouble
-        // writing, and needs its consumers.
+        // Release the held deliveries at the timeout. A leader that has been neither replaced nor cut off by then is
+        // still valid and merely cannot write, so its consumers should get their messages.
         Timer started =
                 loop.schedule(() -> verified(sentMillis + FailoverQueue.TIMEOUT_MILLIS), FailoverQueue.TIMEOUT_MILLIS);
         timeout = started;

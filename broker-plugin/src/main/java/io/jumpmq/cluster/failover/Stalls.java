@@ -30,12 +30,14 @@ public final class Stalls {
     }
 
     /**
-     * Returns the time before which this process's knowledge may be outdated by a stall; {@link #NEVER} if there was no
-     * recent stall. A stall is recent until every replaced leader and broken lane has timed out.
+     * Returns the time at which the last stall ended: what this process learned before then may be outdated. Returns
+     * {@link #NEVER} if there was no stall within the failover timeout, after which every replaced leader and broken
+     * lane has been noticed.
      */
     long outdatedBefore(long nowMillis) {
         if (isStalled(nowMillis)) {
-            return nowMillis - STALL_MILLIS; // The reporting loop has not run yet.
+            // The stall is still going on, or has just ended and the catalog's loop has not run since.
+            return nowMillis - STALL_MILLIS;
         }
         long woke = wokeMillis;
         return woke > nowMillis - FailoverQueue.TIMEOUT_MILLIS ? woke : NEVER;

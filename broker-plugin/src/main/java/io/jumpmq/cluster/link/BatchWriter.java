@@ -10,8 +10,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records over a lane in batches, at the {@linkplain Loop#atRoundEnd end of a round} of the event loop. Each
- * batch carries its sequence number and the receiver's incarnation. A large one is sent in fragments.
+ * Sends records over a lane in batches. A batch is sent at the {@linkplain Loop#atRoundEnd end of a round}: when the
+ * event loop has no more input, or has polled its sockets a few times. Each batch carries its sequence number and the
+ * receiver's incarnation. A large one is sent in fragments.
  */
 public class BatchWriter {
     /** A batch's header: its sequence number and the receiver's incarnation. */
@@ -50,7 +51,7 @@ public class BatchWriter {
      * Creates a writer whose records wait until there is a {@linkplain #open lane}.
      *
      * @param hasChecksums whether each batch ends with a CRC-32C of its records
-     * @param last runs at the end of a round, to write the records that were collected during it
+     * @param last runs just before the waiting records are sent, so that the caller can add any that it has held back
      */
     public BatchWriter(Loop loop, boolean hasChecksums, Runnable last) {
         this.hasChecksums = hasChecksums;
@@ -104,7 +105,7 @@ public class BatchWriter {
         }
     }
 
-    /** Schedules a write for the end of the round. */
+    /** Schedules the sending of the waiting records for the {@linkplain Loop#atRoundEnd end of the loop's round}. */
     public void wake() {
         if (!isDue) {
             isDue = true;

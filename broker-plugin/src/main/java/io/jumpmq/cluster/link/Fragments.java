@@ -44,7 +44,8 @@ public final class Fragments {
             lane.send(message);
         } else {
             lane.send(message.readBytes(Lane.MAX_MESSAGE_BYTES));
-            message.readerIndex(message.readerIndex() - HEADER_BYTES); // The last byte sent becomes the next header.
+            // Reuse the last byte that was sent as space for the next fragment's header.
+            message.readerIndex(message.readerIndex() - HEADER_BYTES);
         }
         return isLast;
     }

@@ -22,7 +22,10 @@ final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
     static final int NONCE_BYTES = 32;
 
-    /** The version that all releases before 0.2.0 report. Their queue protocols are no longer supported. */
+    /**
+     * The version string that all releases before 0.2.0 report. This release no longer supports their protocols for
+     * access to remote queues.
+     */
     private static final String SNAPSHOT = "0.1.0-SNAPSHOT";
 
     /** The role of the node that gives a proof. */

@@ -38,7 +38,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     /** How long a closing socket waits for its goodbye frame to be sent. */
     private static final int GOODBYE_MILLIS = 1_000;
 
-    /** Creates the machine for a new connection. */
+    /** Creates the {@link LinkMachine} for a new connection. */
     interface Beginning {
         LinkMachine begin(LinkOutput out, long nowMillis);
     }
@@ -305,7 +305,8 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     private void arrivedOn(Loop target) {
         loop = target;
-        if (context().channel().isActive()) { // If the peer has already disconnected, nothing would stop the ticks.
+        // Do not start the periodic tick on a closed socket, because nothing would ever stop it.
+        if (context().channel().isActive()) {
             scheduleTick(context());
             tell(LinkMachine::moved);
         }

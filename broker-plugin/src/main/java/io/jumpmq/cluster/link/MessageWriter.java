@@ -12,14 +12,18 @@ public final class MessageWriter {
     static final int SAME_KEY = 2;
     static final int SAME_HEADER = 4;
 
-    /** The reader must keep this body, because the next message may have {@link #KEPT_BODY} as its length. */
+    /**
+     * A flag that tells the reader to keep this message's body. The next message may then omit its body, and have
+     * {@link #KEPT_BODY} as the length.
+     */
     static final int KEEP_BODY = 8;
 
     static final int KEPT_BODY = -1;
 
     /**
-     * Once the consecutive copies of one body exceed this size, the reader keeps the body and it is not sent again.
-     * This is not done at once, because a kept body takes memory until the next message.
+     * A message that is routed to many queues is written once for each. When those copies of its body exceed this size,
+     * the reader is told to keep the body, and later copies omit it. Smaller amounts are simply repeated, because a
+     * kept body takes memory until the next message arrives.
      */
     private static final int MAX_COPIES_BYTES = 1 << 20;
 

@@ -61,7 +61,8 @@ public final class ClusterQueues implements QueuePlacement {
     private final Visitors visitors = new Visitors();
 
     /**
-     * The store ids of the local replicas that an {@link UnfinishedMove} empties. Use it only on the catalog's loop.
+     * The replicas on this node that an {@link UnfinishedMove} is emptying, by the ids under which the store keeps
+     * their messages. Use it only on the catalog's loop.
      */
     private final Set<Long> moveSources = new HashSet<>();
 
@@ -239,7 +240,7 @@ public final class ClusterQueues implements QueuePlacement {
         if (set.epoch() > 0) {
             return new LeaderLocation(set, true, lookUp);
         }
-        LeaderPort only = lookUp.get(); // The queue is absent if it ended with an earlier incarnation of this node.
+        LeaderPort only = lookUp.get(); // This is the placeholder if the queue did not survive this node's restart.
         return new LeaderLocation(set, true, () -> only);
     }
 
@@ -256,7 +257,7 @@ public final class ClusterQueues implements QueuePlacement {
         }
     }
 
-    /** Keeps lanes open to the other nodes among these, for this queue. */
+    /** Records which nodes have a replica of the queue, so that lanes to them are kept open. */
     private void connect(QueueRecord queue, FailoverQueue port, List<NodeId> nodes) {
         peers.forEach((node, peer) -> {
             if (!nodes.contains(node)) {
@@ -276,7 +277,7 @@ public final class ClusterQueues implements QueuePlacement {
         return peer == null ? LinkFigures.NONE : peer.linkFigures();
     }
 
-    /** Whether no lane to a node's queues is down. Any thread may call it. */
+    /** Whether all loops can reach a node's queues; also true if none needs to. Any thread may call it. */
     public boolean reaches(NodeId node) {
         LeaderNode peer = peers.get(node);
         return peer == null || peer.isReachable();

@@ -23,8 +23,8 @@ final class HostedAttachment implements DeliveryHolder {
     boolean isDetached;
 
     /**
-     * The resumed deliveries whose message the leader lacks, so that they {@linkplain Resumed#holdsBucketOnly only hold
-     * a bucket}.
+     * The resumed deliveries of an elastic queue whose message the leader lacks. Until they are settled, they
+     * {@linkplain Resumed#holdsBucketOnly keep their buckets} from other consumers.
      */
     private final List<Delivery> bucketHolds = new ArrayList<>(0);
 

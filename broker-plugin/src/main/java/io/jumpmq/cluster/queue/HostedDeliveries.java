@@ -50,10 +50,10 @@ final class HostedDeliveries {
     /** The consumers, by their numbers at the origin. */
     private final LongObjectMap<HostedConsumer> consumers = new LongObjectHashMap<>();
 
-    /** The attachments, by the store id of the leader's replica. */
+    /** The origin's attachments, by the id under which this node's store keeps each queue. */
     private final LongObjectMap<HostedAttachment> attachments = new LongObjectHashMap<>();
 
-    /** Leaders to which a delivery was returned because its consumer had already left. */
+    /** The leaders to which a delivery was returned because it arrived here after its consumer had left. */
     private final Set<LeaderPort> late = new HashSet<>();
 
     /** The leaders that have not answered a resumption yet, by the id of its request. */

@@ -21,8 +21,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Passes a remote origin's publishes to this node's leaders, and reports their outcomes in batches, at the {@linkplain
- * Loop#atRoundEnd end of each round} of the event loop.
+ * Passes a remote origin's publishes to this node's leaders, and reports their outcomes in batches. A batch is sent at
+ * the {@linkplain Loop#atRoundEnd end of a round}: when the event loop has no more input, or has polled its sockets a
+ * few times.
  */
 final class HostedPublishes {
 
@@ -34,7 +35,10 @@ final class HostedPublishes {
     private final RouteCheck routes;
     private final Signal.Watch alarmWatch;
 
-    /** The outcomes to report, by the store id of each attached queue. */
+    /**
+     * The outcomes to report for each queue at which the origin has resumed, by the id under which this node's store
+     * keeps the queue.
+     */
     private final LongObjectMap<OutcomeRun> outcomes = new LongObjectHashMap<>();
 
     private final List<OutcomeRun> unflushed = new ArrayList<>();
@@ -77,8 +81,9 @@ final class HostedPublishes {
         receivedNumber++;
         receivedBytes += in.readerIndex() - start;
         outbox.wake();
-        // A publish with an outdated route is marked as stale, and not refused here. Only the leader knows whether an
-        // earlier attempt arrived; if so, a refusal would put a copy in another queue.
+        // A publish that a router routed by outdated bindings is only marked as stale, and the leader decides whether
+        // to refuse it. Only the leader knows whether it has the message from an earlier attempt; if so, a refusal
+        // would make the router send a duplicate to another queue.
         leader.publish(loop, routes.refuses(id, leader, publish.publication()) ? publish.asStale() : publish);
     }
 
@@ -90,7 +95,7 @@ final class HostedPublishes {
         outbox.wake();
     }
 
-    /** Reads a message that is not a publish: a direct reply or an annotation. */
+    /** Reads a message that is not a publish: a direct reply, or the annotations that a consumer adds to a delivery. */
     Message read(ByteBuf in) {
         int start = in.readerIndex();
         Message message = reader.read(in);
@@ -106,8 +111,8 @@ final class HostedPublishes {
     }
 
     /**
-     * Writes the pending outcomes, the count of received publishes and any change of alarm. It is called at the end of
-     * each round.
+     * Writes the pending outcomes, the count of received publishes and any change of alarm. It is called just before
+     * each batch is sent.
      */
     void writeAnswers() {
         unflushed.forEach(OutcomeRun::flush);

@@ -119,7 +119,10 @@ final class LeaderLink {
                 Math.max(WatchedFigures.INTERVAL_MILLIS, peer.queues().size()));
     }
 
-    /** The unanswered publishes to each queue, by store id. Any thread may call it. */
+    /**
+     * The unanswered publishes to each queue, by the id under which the leader's store keeps the queue. Any thread may
+     * call it.
+     */
     Map<Long, QueueLag> lags() {
         return lags;
     }

@@ -18,7 +18,7 @@ final class Outbox extends BatchWriter {
     /**
      * Creates an outbox.
      *
-     * @param last writes the records that were collected during a round of the loop, when the round ends
+     * @param last runs just before the waiting records are sent, so that the caller can add any that it has held back
      */
     Outbox(Loop loop, Runnable last) {
         super(loop, last);

@@ -23,7 +23,7 @@ final class OutcomeRun implements Publication.Settlement {
     /**
      * Creates the sender of one queue's outcomes.
      *
-     * @param unflushed the runs that the lane flushes at the end of the round
+     * @param unflushed the lane's list of runs that must be written before its next batch is sent
      */
     OutcomeRun(long queue, Outbox outbox, List<OutcomeRun> unflushed) {
         this.queue = queue;
@@ -52,7 +52,10 @@ final class OutcomeRun implements Publication.Settlement {
         count = 0;
     }
 
-    /** Sends no more answers: the origin would take them for those of its next attachment. */
+    /**
+     * Sends no more outcomes, because the origin would mistake them for outcomes of the publishes that it sends after
+     * its next resumption.
+     */
     void close() {
         isClosed = true;
     }

@@ -33,7 +33,7 @@ final class Parting {
 
     final List<Delivery> deliveries = new ArrayList<>();
 
-    /** If it is set, the deliveries that the leader has recorded under this holder are returned too. */
+    /** If this is not null, all deliveries that the leader has recorded as held by it are returned too. */
     @Nullable DeliveryHolder holder;
 
     Parting(LeaderPort leader) {

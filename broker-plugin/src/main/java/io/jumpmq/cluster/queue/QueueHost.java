@@ -57,12 +57,15 @@ final class QueueHost implements LaneHandler {
     private final LeaderPort absent;
 
     /**
-     * The leaders at which the origin has resumed, by store id. To reach a later leader of such a queue, it must resume
-     * again.
+     * The leaders at which the origin has resumed, by the id under which this node's store keeps each queue. To reach a
+     * later leader of such a queue, the origin must resume again.
      */
     private final LongObjectMap<LeaderPort> attached = new LongObjectHashMap<>();
 
-    /** The attached leaders that wait for another resumption when the lane breaks, with their ids. */
+    /**
+     * Those of the {@link #attached} leaders that keep the origin's consumers and deliveries if the lane breaks, until
+     * the origin resumes again. Each is mapped to its key in {@link #attached}.
+     */
     private final Map<LeaderPort, Long> outlivingLane = new HashMap<>();
 
     /** The {@link Origin#id} of the other end, once it has resumed. */
@@ -71,7 +74,10 @@ final class QueueHost implements LaneHandler {
     private boolean hasEnded;
     private boolean hasSuspended;
 
-    /** A cache of leaders by store id, valid for one version of the catalog. */
+    /**
+     * A cache of this node's leaders, by the id under which the store keeps each queue. It is valid for one version of
+     * the catalog.
+     */
     private final LongObjectMap<LeaderPort> queues = new LongObjectHashMap<>();
 
     private long version;
@@ -79,7 +85,10 @@ final class QueueHost implements LaneHandler {
     private final Deque<Deferred> deferred = new ArrayDeque<>();
     private boolean isPollScheduled;
 
-    /** The highest queue id whose requests run at once. Requests for newer queues wait for the catalog. */
+    /**
+     * Requests for queue ids up to this one run at once. A higher id may belong to a queue that this node's catalog
+     * does not have yet, so such a request waits.
+     */
     private long known;
 
     /** @param node this node's name, for alarm texts */
@@ -186,7 +195,10 @@ final class QueueHost implements LaneHandler {
         }
     }
 
-    /** Asks the origin of this closed lane to resume over another. Returns false if it never will at this leader. */
+    /**
+     * Asks the origin, whose lane has closed, to resume over a new lane. Returns false if waiting is pointless, because
+     * the origin has failed or the queue has another leader.
+     */
     private boolean remindOrigin(long id, LeaderPort leader) {
         Incarnation peer = Objects.requireNonNull(lane).peer();
         return current(id) == leader
@@ -202,7 +214,8 @@ final class QueueHost implements LaneHandler {
             int end = in.readInt() + in.readerIndex();
             Order order = Numbers.ORDERS.read(in);
             long queue = in.readLong();
-            if (queue <= known || order == Order.ENQUEUE) { // A publish never waits: it follows an answered resumption.
+            // A publish need not wait for the catalog, because the queue has already answered the origin's resumption.
+            if (queue <= known || order == Order.ENQUEUE) {
                 apply(order, queue, in);
             } else {
                 ByteBuf rest = Unpooled.copiedBuffer(in.readSlice(end - in.readerIndex()));

@@ -37,7 +37,7 @@ final class RemoteQueue implements LeaderPort {
     private volatile boolean isClosed;
     private volatile QueueFigures figures = UnreachableQueue.NO_FIGURES;
 
-    /** @param id the store id of the leader's replica */
+    /** @param id the id under which the store of the leader's node keeps the queue */
     RemoteQueue(QueueRecord record, long id, LeaderNode peer) {
         this.record = record;
         this.id = id;

@@ -37,7 +37,7 @@ final class RouteCheck {
     /**
      * Whether a publish must be refused because its route is outdated.
      *
-     * @param id the store id of the leader's replica
+     * @param id the id under which this node's store keeps the queue
      */
     boolean refuses(long id, QueuePort queue, Publication publication) {
         RouteVersion stamp = publication.route();
@@ -75,8 +75,9 @@ final class RouteCheck {
             return true;
         }
         vhost.routeOrDrop(exchange, message, routing);
-        // The same queue is not enough if that queue is being retired. A router that does not know of the retirement
-        // sends no epoch, so the queue could not refuse its publishes when the retirement ends.
+        // A route to the same queue is still outdated if that queue is being retired from its ring. A router that does
+        // not know of the retirement sends no epoch with its publishes, so the queue could not refuse them when the
+        // retirement ends.
         if (routing.queues().size() == 1
                 && routing.queues().get(0) == queue
                 && vhost.retirements().of(queue) == null) {

@@ -38,7 +38,9 @@ final class SentPublishes {
         sentNumber++;
     }
 
-    /** Writes a message that is not a publish: a direct reply or an annotation. */
+    /**
+     * Writes a message that is not a publish: a direct reply, or the annotations that a consumer adds to a delivery.
+     */
     void write(ByteBuf out, Message reply) {
         int start = out.writerIndex();
         writer.write(out, reply);

@@ -70,11 +70,13 @@ final class UnfinishedMove implements Subscriber {
             return;
         }
         if (hasFailed && inFlight == 0 && !waiting.isEmpty()) {
-            send(waiting.pollFirstEntry().getValue()); // This message must arrive before the others follow.
+            // After a failure, send the oldest message alone, so that no later one overtakes it.
+            send(waiting.pollFirstEntry().getValue());
         }
         if (!isClosed && move.isLastStep() && isEmpty()) {
             isClosed = true;
-            // The source is about to be deleted, so it must not confirm a publish of a node that is behind.
+            // The source is about to be deleted, so it must not accept and confirm publishes from a node with an
+            // outdated catalog.
             source.resign();
         }
         if (!isProposing && (isClosed || !move.isLastStep())) {

@@ -33,7 +33,7 @@ final class UnreachableQueue implements LeaderPort {
     private final String name;
     private final Runnable countDrop;
 
-    /** @param countDrop called for each message whose publisher wants no answer */
+    /** @param countDrop called for each dropped message whose publisher wants no confirm */
     UnreachableQueue(String name, Runnable countDrop) {
         this.countDrop = countDrop;
         this.name = name;

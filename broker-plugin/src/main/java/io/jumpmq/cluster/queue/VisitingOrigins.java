@@ -33,7 +33,9 @@ final class VisitingOrigins {
     private final Map<Long, Visit> visits = new HashMap<>();
     private final Map<Key, Parting> suspended = new HashMap<>();
 
-    /** The actions that wait for {@linkplain #expect expected} suspensions. */
+    /**
+     * The actions that wait until the consumers of an origin's closed lane have been suspended: see {@link #expect}.
+     */
     private final Map<Key, List<Runnable>> waiting = new HashMap<>();
 
     VisitingOrigins(Loop loop) {

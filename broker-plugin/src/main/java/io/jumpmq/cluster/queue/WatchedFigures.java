@@ -80,7 +80,7 @@ final class WatchedFigures {
             }
         }
         checked = due;
-        outbox.wake(); // This also makes the lane report an alarm that has begun since.
+        outbox.wake(); // Waking the outbox also sends any change of this node's resource alarm.
         schedule();
     }
 

@@ -21,7 +21,10 @@ final class Candidacy {
     private long dueMillis;
     private boolean hasEnded;
 
-    /** Starts the wait. This object exists while this node's replica is a candidate that has lost no data. */
+    /**
+     * Starts to wait for further candidates. This object exists while this node's replica is a candidate that has lost
+     * no data.
+     */
     Candidacy(ReplicaLoop shared, QueueRecord queue) {
         this.shared = shared;
         this.queue = queue;

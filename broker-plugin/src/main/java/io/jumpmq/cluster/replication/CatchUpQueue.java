@@ -2,7 +2,10 @@ package io.jumpmq.cluster.replication;
 
 import java.util.ArrayDeque;
 
-/** Shares a lane among the replicas that catch up. Little of their data is in flight, so that it hardly delays new records. */
+/**
+ * Lets the followers that catch up over one lane take turns. It keeps little catch-up data in flight, so that the
+ * lane's new records are hardly delayed.
+ */
 final class CatchUpQueue {
 
     private static final int MAX_READS = 4;

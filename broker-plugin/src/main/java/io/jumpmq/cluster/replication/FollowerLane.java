@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The follower's end of a {@link LeaderLane}: writes the records to the replicas' logs, and reports what is flushed. */
+/**
+ * The follower's end of a {@link LeaderLane}: writes the leader's records to the replicas' logs, and reports what is
+ * flushed. Rule numbers refer to {@code docs/decisions/0012-replication.md}.
+ */
 final class FollowerLane implements LaneHandler {
 
     /**
@@ -42,8 +45,9 @@ final class FollowerLane implements LaneHandler {
         }
 
         /**
-         * Whether this session comes from the set's leader and epoch, and is meant for the replica's current
-         * generation. A replica accepts no other records (rules 6 and 8).
+         * Whether this session comes from the replica set's leader and leader epoch, and is meant for the replica's
+         * current generation, which rises whenever it may have lost data. A replica accepts no other records (rules 6
+         * and 8).
          */
         boolean matches(ReplicaSet set) {
             return set.epoch() == epoch
@@ -213,8 +217,8 @@ final class FollowerLane implements LaneHandler {
     }
 
     /**
-     * Schedules a flush of all records up to an offset. All requests of one round of the loop share a flush, and one
-     * answer covers a lane's earlier requests too.
+     * Schedules a flush of all records up to a byte offset of the lane. Requests that arrive together share one flush,
+     * and one answer covers the lane's earlier requests too.
      */
     private void mark(long offset) {
         marked = offset;

@@ -9,11 +9,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's view of one follower of one queue. The follower's progress is measured in {@linkplain Safety.Mark marks},
- * the numbered ends of commits.
+ * A leader's view of one follower of one queue. The leader sends its log records in batches (<i>commits</i>), and ends
+ * a batch with a numbered {@linkplain Safety.Mark mark}. The follower's progress is the last mark that it has flushed.
  *
  * <pre>
- * disconnected -> catching up   the follower accepts the session with its inventory
+ * disconnected -> catching up   the follower accepts the session, and lists the messages that it has
  * catching up  -> following     the follower has been sent all that it lacked
  * following    -> catching up   no confirm waits for it, and its disk is full or it is far behind
  * any          -> disconnected  the lane closes, or either end begins a new epoch
@@ -34,7 +34,10 @@ final class FollowerSession {
     private volatile @Nullable CatchUp catchUp;
     private volatile boolean isAwaited;
 
-    /** The last mark that the follower has flushed since it caught up; 0 if there is none (rule 7). */
+    /**
+     * The last mark that the follower has flushed since it caught up; 0 if there is none. So nothing is safe under a
+     * new leader until its followers have caught up and flushed.
+     */
     private long flushed;
 
     /** The newest version of the replica set that the follower has flushed. */
@@ -46,8 +49,8 @@ final class FollowerSession {
     private long lastMark;
 
     /**
-     * A mark that the majority had flushed at {@link #majorityMillis}. It is replaced only once this follower has
-     * flushed it too.
+     * A mark that the majority of replicas had flushed at {@link #majorityMillis}. It is replaced only once this
+     * follower has flushed it too, so its age shows how far the follower trails.
      */
     private long majorityMark;
 
@@ -131,7 +134,10 @@ final class FollowerSession {
         lane.remove(this);
     }
 
-    /** Begins a session on an open lane, or changes to the lane that leads to the replica's loop. */
+    /**
+     * Begins a session on an open lane. If the follower keeps this replica on another of its loops, it only switches to
+     * the lane to that loop.
+     */
     void begin() {
         end();
         int itsLoop = lane.loopOf(leadership.queueId());
@@ -162,8 +168,8 @@ final class FollowerSession {
     }
 
     /**
-     * Reviews the queue, because the lane has opened, closed or fallen silent, or the follower's disk alarm has
-     * changed.
+     * Makes the leader check its followers again, because the lane has opened, closed or fallen silent, or the
+     * follower's disk alarm has changed.
      */
     void laneChanged() {
         leadership.review();
@@ -278,7 +284,10 @@ final class FollowerSession {
         leadership.healing().fetched(this, position, message);
     }
 
-    /** Sends the leader's progress counter, but only to a follower that lacks no record. */
+    /**
+     * Sends the counter by which an election tells the newest replica: see {@link ReplicatingLog#saveProgress}. It is
+     * sent only to a follower that lacks no record.
+     */
     void saveProgress(long epoch, long step) {
         if (state == ReplicationStatus.State.FOLLOWING) {
             lane.send(Protocol.Request.PROGRESS, id, epoch, step);

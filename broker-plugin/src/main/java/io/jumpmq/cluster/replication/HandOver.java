@@ -56,7 +56,10 @@ final class HandOver {
     /** When the next attempt began to wait for dead letters; 0 if it is not waiting. */
     private long waitsSinceMillis;
 
-    /** The number of the last commit whose local flush {@link #confirmOverdue} has checked. */
+    /**
+     * The number of the last {@link Safety.Mark} for which {@link #confirmOverdue} has checked that this node's flush
+     * is really late.
+     */
     private long overdueMark;
 
     private boolean isConfirmingOverdue;
@@ -175,8 +178,8 @@ final class HandOver {
     }
 
     /**
-     * Checks an overdue flush again after the tasks that already wait on this loop, since the store's report of the
-     * flush may be among them.
+     * Checks again whether this node's flush is late, after the tasks that already wait on this loop have run. The
+     * store's report of the flush may be among them.
      */
     private void confirmOverdue(Safety.Mark mark) {
         if (!isConfirmingOverdue) {

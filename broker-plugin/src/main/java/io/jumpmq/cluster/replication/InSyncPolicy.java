@@ -12,12 +12,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which followers a leader waits for, and asks the catalog to add them to the in-sync set or to remove them. */
+/**
+ * Decides which followers a leader waits for, and asks the catalog to add them to the in-sync set or to remove them.
+ * Rule numbers refer to {@code docs/decisions/0012-replication.md}.
+ */
 final class InSyncPolicy {
     /** A follower is slow when it has not flushed a record this long after the majority, not counting pauses of the leader. */
     private static final long SLOW_MILLIS = 500;
 
-    /** A follower that was removed for being slow must keep up for this long. The time doubles with each repeat. */
+    /**
+     * The shortest probation: how long a follower that was removed for being slow must keep up before it is in sync
+     * again. The time doubles with each further removal.
+     */
     private static final long MIN_PROBATION_MILLIS = 5_000;
 
     private static final long MAX_PROBATION_MILLIS = 60_000;
@@ -38,7 +44,10 @@ final class InSyncPolicy {
     private final Leadership leadership;
     private final Map<NodeId, Probation> probations = new HashMap<>(0);
 
-    /** The followers whose addition was proposed for the current version, and may therefore be in sync already (rule 4). */
+    /**
+     * The followers whose addition to the in-sync set was proposed for the current version of the replica set. The
+     * catalog may have added them already, so confirms must wait for them (rule 4).
+     */
     private final Set<NodeId> proposed = new HashSet<>(0);
 
     private @Nullable NodeId removedAsSlow;
@@ -164,8 +173,8 @@ final class InSyncPolicy {
     }
 
     /**
-     * The number of the last commit that the minimum of replicas has flushed, which would be safe without the slowest
-     * followers.
+     * The number of the last {@link Safety.Mark} that the leader and enough followers for the replica set's minimum
+     * have flushed. It would be safe if the slowest followers were removed.
      */
     private long majorityMark(ReplicaSet set) {
         long byFollowers = set.minimum() == 1 ? Long.MAX_VALUE : 0;

@@ -37,7 +37,9 @@ final class LeaderLane implements LaneHandler {
     /** Within this time, all nodes and routers have tried again to connect to a node that was unreachable. */
     private static final long RECONNECT_MILLIS = Links.MAX_PAUSE_MILLIS + 250;
 
-    /** The end of a queue's commit, which is flushed once the follower reports this offset. */
+    /**
+     * A queue's {@link Safety.Mark}, which counts as flushed once the follower reports this byte offset of the lane.
+     */
     private record Pending(long offset, int session, Safety.Mark mark) {}
 
     private final ReplicaLoop shared;
@@ -57,7 +59,8 @@ final class LeaderLane implements LaneHandler {
     private int lastSession;
     private long reconnectedAtMillis;
 
-    // Offsets in the stream of all bytes that were sent.
+    // Byte offsets in the lane: how much was sent, how much the follower was asked to flush, and how much it has
+    // flushed.
     private long sent;
     private long marked;
     private long flushed;
@@ -105,7 +108,7 @@ final class LeaderLane implements LaneHandler {
         return shared.isResponsive(node);
     }
 
-    /** Makes each queue review its followers. */
+    /** Makes each queue that uses this lane check the state of its followers again. */
     void changed() {
         List.copyOf(followers).forEach(FollowerSession::laneChanged);
     }
@@ -191,7 +194,7 @@ final class LeaderLane implements LaneHandler {
         return bytes;
     }
 
-    /** Begins a record. Messages and their deletions are held until the loop's next commit. */
+    /** Begins a record. Messages and their deletions are sent only with the loop's next {@link GroupCommit}. */
     private ByteBuf begin(Protocol.Request type, int session) {
         BatchWriter out = Objects.requireNonNull(connection).out;
         if (type != Protocol.Request.PUT && type != Protocol.Request.DELETE) {

@@ -11,8 +11,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One period in which this node leads a queue, over one or more epochs. It owns the followers' sessions and the
- * components that serve, replicate and transfer the queue.
+ * One period in which this node leads a queue, over one or more leader epochs. It owns the followers' sessions and the
+ * components that serve, replicate and transfer the queue. Rule numbers refer to {@code
+ * docs/decisions/0012-replication.md}.
  */
 final class Leadership {
     private static final FollowerSession[] NO_SESSIONS = {};
@@ -23,8 +24,8 @@ final class Leadership {
     private final Serving serving;
 
     /**
-     * The components for replication. They are null in epoch 0, which saves memory for the many classic queues that
-     * never move.
+     * The components for replication. They are null while the queue is not replicated (leader epoch 0), which saves
+     * memory for the many classic queues that never move.
      */
     private @Nullable Parts parts;
 
@@ -242,7 +243,7 @@ final class Leadership {
         return List.of(sessions).stream().map(FollowerSession::status).toList();
     }
 
-    /** The numbers of safe and pending commits. Any thread may call it. */
+    /** How many batches of the queue's records are safe, and how many are not yet. Any thread may call it. */
     ReplicationStatus.Batches batches() {
         Parts started = parts;
         return started == null ? ReplicationStatus.Batches.NONE : started.safety.batches();

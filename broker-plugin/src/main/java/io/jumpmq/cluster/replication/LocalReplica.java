@@ -65,7 +65,7 @@ final class LocalReplica implements LogListener {
         return log;
     }
 
-    /** A new id for a load from the store, which no earlier leadership has used. */
+    /** A new id for a read of messages from the store. It is unique across this replica's periods as leader. */
     int nextTicket() {
         lastTicket = (lastTicket + 1) & Integer.MAX_VALUE;
         return lastTicket;
@@ -113,9 +113,9 @@ final class LocalReplica implements LogListener {
     }
 
     /**
-     * Whether a replica set lets this node lead. After a restart a leader needs a new epoch, unless it is the only
-     * replica (rule 3). A leader that restarted alone continues if a replica is added meanwhile, since the new replica
-     * accepts no session before the new epoch.
+     * Whether a replica set lets this node lead. After a restart a leader needs a new leader epoch, unless it is the
+     * only replica. A leader that restarted as the only replica continues if another is added meanwhile, since the new
+     * replica accepts no records before the new epoch.
      */
     private boolean mayLead(ReplicaSet known) {
         Incarnation self = shared.node.incarnation();
@@ -184,7 +184,10 @@ final class LocalReplica implements LogListener {
         return current == null ? List.of() : current.followers();
     }
 
-    /** The numbers of safe and pending commits, if this replica leads. Any thread may call it. */
+    /**
+     * How many batches of the queue's records are safe, and how many are not yet, if this replica leads. Any thread may
+     * call it.
+     */
     ReplicationStatus.Batches batches() {
         Leadership current = leadership;
         return current == null ? ReplicationStatus.Batches.NONE : current.batches();

@@ -21,7 +21,10 @@ final class Proposals {
     /** The version of the replica set that the last request named. */
     private long version = -1;
 
-    /** The last version for which a request timed out, and so may still be granted after a later one was refused. */
+    /**
+     * The last version of the replica set for which a request timed out. That request may still be granted, even after
+     * a later one was refused.
+     */
     private long inDoubt = -1;
 
     private long retryAtMillis;
@@ -32,7 +35,10 @@ final class Proposals {
         this.queue = queue;
     }
 
-    /** Proposes a change of the set, unless a request is in flight. The caller asks again at each review until the set changes. */
+    /**
+     * Proposes a change of the replica set, unless a request is in flight. The caller repeats the call until the set
+     * has changed.
+     */
     void propose(ReplicaSet set, Kind kind, NodeId node) {
         propose(set, kind, node, Long.MAX_VALUE, () -> {});
     }

@@ -23,7 +23,10 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the replicas of one loop share: lanes, commits, proposals and a timer. */
+/**
+ * What the replicas of one loop share: the lanes to followers, the group commit, the requests to the catalog, and the
+ * timer for <i>reviews</i>, in which a replica checks its timeouts and its followers.
+ */
 final class ReplicaLoop {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final long LOG_MILLIS = 10_000;
@@ -130,8 +133,9 @@ final class ReplicaLoop {
     }
 
     /**
-     * Periodically reviews all replicas and forgets departed nodes. A queue whose messages all pass straight to
-     * consumers is otherwise never reviewed, and yet uses up its epoch's positions.
+     * Periodically reviews all replicas, and discards the state of nodes that have left the cluster. A queue whose
+     * messages all pass straight to consumers is otherwise never reviewed, so it would not notice that it is running
+     * out of the positions that its leader epoch allows.
      */
     private void sweep() {
         List.copyOf(replicas.values()).forEach(LocalReplica::review);

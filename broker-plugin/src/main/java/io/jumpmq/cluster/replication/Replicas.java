@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Runs this node's replicas: opens, hands over and drops them as the catalog changes. It runs on the catalog's loop,
+ * Runs this node's replicas: opens, updates and drops them as the catalog changes. It runs on the catalog's loop,
  * unless a comment says otherwise.
  */
 public final class Replicas implements ReplicationStatus {
@@ -38,7 +38,10 @@ public final class Replicas implements ReplicationStatus {
     /** This node's replicas, by queue id. Any thread may read them. */
     private final Map<Long, LocalReplica> replicas = new ConcurrentHashMap<>();
 
-    /** The actions of replicas that wait until the catalog's journal is flushed (rule 6). */
+    /**
+     * The actions that wait until the catalog's journal is flushed. A replica leads or follows only by a replica set
+     * that is on disk.
+     */
     private List<Runnable> afterFlush = new ArrayList<>();
 
     private boolean isAwaitingStart;
@@ -98,7 +101,7 @@ public final class Replicas implements ReplicationStatus {
         }
     }
 
-    /** The store id of this node's replica of a queue; negative if it has none. */
+    /** The id under which this node's store keeps its replica of a queue; negative if it has none. */
     private long storeIdHere(QueueRecord queue) {
         ReplicaSet set = queue.replicas();
         if (set != null) {
@@ -140,7 +143,10 @@ public final class Replicas implements ReplicationStatus {
         }
     }
 
-    /** Whether the catalog has recorded this incarnation's start, and before it any loss of data (rules 3 and 8). */
+    /**
+     * Whether the catalog has recorded this incarnation's start, and before it any loss of data. Until then this node's
+     * replicas may be missing messages without the cluster knowing it.
+     */
     private boolean hasStarted() {
         return node.incarnation()
                 .equals(node.commands().catalog().incarnation(node.incarnation().node()));

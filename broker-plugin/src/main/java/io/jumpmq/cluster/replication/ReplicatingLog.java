@@ -23,7 +23,10 @@ final class ReplicatingLog implements MessageLog {
     private final LocalReplica replica;
     private final ReplicaLog local;
 
-    /** The queue's id for each load in progress, by the id that the store was given. */
+    /**
+     * For each read from the store that is in progress: the id that the queue gave it, by the id that the store was
+     * given.
+     */
     private final Map<Integer, Integer> loads = new HashMap<>(0);
 
     private @Nullable LogListener queue;
@@ -45,7 +48,7 @@ final class ReplicatingLog implements MessageLog {
 
     void replicate(boolean on) {
         if (on && !isReplicating && lastPersistent >= 0) {
-            // The local store's result no longer decides whether the message is safe.
+            // Replication begins, so the local flush alone no longer makes the pending messages safe.
             leadership.safety().appendedUpTo(lastPersistent);
         }
         isReplicating = on;
@@ -132,8 +135,8 @@ final class ReplicatingLog implements MessageLog {
     }
 
     /**
-     * Stores a rising commit counter on every replica that has this commit's records. An election after restarts picks
-     * the replica with the highest one (rule 10).
+     * Stores a counter that rises with each batch of records, on every replica that has been sent all records so far.
+     * An election among restarted replicas picks the one with the highest counter.
      */
     void saveProgress() {
         if (leadership.isQuorum() && leadership.sessions().length > 0) {

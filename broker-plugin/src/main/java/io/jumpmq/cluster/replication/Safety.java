@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a leader's records are safe (rule 1 of {@code docs/decisions/0012-replication.md}). Each commit that a
- * confirm or an action waits for ends with a numbered <i>mark</i>, and each replica reports the last mark that it has
- * flushed.
+ * Decides when a leader's log records are safe (rule 1 of {@code docs/decisions/0012-replication.md}). Records are sent
+ * and flushed in batches, called <i>commits</i> (see {@link GroupCommit}). Each commit that a confirm or an action
+ * waits for ends with a numbered <i>mark</i>, and each replica reports the last mark that it has flushed.
  */
 final class Safety {
     /**
@@ -29,7 +29,7 @@ final class Safety {
     private boolean awaitsCommit;
     private boolean isMarkDue;
 
-    // Numbers of marks: safe <= flushedHere <= lastMark.
+    // The numbers of the last mark that is safe, the last that this node has flushed, and the last that was written.
     private long safe;
     private long flushedHere;
     private long lastMark;

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** Runs the queue itself on a leader's log: starts it from the store, and stops it while the leader cannot serve. */
 final class Serving {
     /**
-     * A leader asks for a new epoch when this many of the epoch's positions are left, and stops when a sixteenth of
-     * that is left (rule 9).
+     * Each leader epoch has its own range of positions. A leader asks for a new epoch when this many are left, and
+     * stops the queue when a sixteenth of that is left, so that no position is used twice.
      */
     private static final long RESERVE_POSITIONS = 1L << 35;
 
@@ -32,8 +32,8 @@ final class Serving {
     private long nextPosition;
 
     /**
-     * The queue restarts only in a later epoch than this. It proposed its own deletion in this epoch, and that proposal
-     * could discard new messages.
+     * The leader epoch in which the queue proposed its own deletion; -1 if it has not. The queue restarts only in a
+     * later epoch, because until then that proposal could still succeed and discard new messages.
      */
     private long fencedEpoch = -1;
 
@@ -196,7 +196,7 @@ final class Serving {
         return Objects.requireNonNull(queue).resign();
     }
 
-    /** Lets the next review start the queue again, because the leader transfer has failed. */
+    /** Allows the queue to start again, because the leader transfer has failed. */
     void resume(long delivered) {
         stop();
         seen = delivered;

@@ -91,7 +91,10 @@ public final class CatalogFeed implements CatalogRecorder {
         return routeChanges;
     }
 
-    /** Writes what a router at an index lacks: entries if they are still kept and it can read them, else a snapshot. */
+    /**
+     * Writes what a router that has applied the log up to an index lacks: the later entries if they are still kept and
+     * the router's release can read them, otherwise a snapshot.
+     */
     void writeSince(ByteBuf out, long routerIndex, boolean isOlder, Supplier<List<Change>> snapshot) {
         ArrayDeque<byte[]> missing = new ArrayDeque<>();
         long from = index;

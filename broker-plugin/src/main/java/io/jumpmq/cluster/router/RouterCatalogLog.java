@@ -95,8 +95,8 @@ final class RouterCatalogLog implements CatalogLog, Uplink.Listener {
     @Override
     public void lost() {
         lease = null;
-        // This does not wait for the catalog, because a node that stops deletes these queues before it closes its
-        // links.
+        // Close the owners of exclusive queues without waiting for the catalog to show the loss, because a node that
+        // stops deletes these queues before it closes its links.
         owners.forEach(owner -> Objects.requireNonNull(connections).close(owner, EXCLUSIVE_QUEUES_LOST));
         owners.clear();
     }

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Gives a router's fences the catalog's routing version, and updates the catalog when they ask. They share one catch-up
- * request at a time.
+ * Tells a router's fences which version of the catalog their publishes are routed by, and fetches the newest catalog
+ * from a node when a fence asks for it. Fences that ask at the same time share one request.
  */
 final class RouterRoutes implements RouteSource {
     private final Loop loop;

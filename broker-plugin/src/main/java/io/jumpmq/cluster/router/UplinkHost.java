@@ -33,7 +33,7 @@ final class UplinkHost implements LaneHandler {
     private @Nullable Member router;
     private boolean isOlder;
 
-    /** Whether an older router cannot follow the catalog, and the lane is about to close. */
+    /** Whether the router's release is too old to read the catalog's changes, so that the lane is about to close. */
     private boolean isRefused;
 
     /** The log index that the router will have once it has read all responses. */
@@ -110,7 +110,8 @@ final class UplinkHost implements LaneHandler {
     }
 
     /**
-     * Returns the changes that an older router can read. If they use a feature that it lacks, the router is refused.
+     * Converts changes to the form that a router of an older release can read. If they use a feature that it lacks, the
+     * router is refused.
      */
     private List<Change> readable(List<Change> changes) {
         Optional<String> feature = OlderRouters.unsupportedIn(changes);

@@ -72,7 +72,7 @@ class ElasticFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void membersKeepTheirKeysThroughABrokenLaneAFailoverAndAHandOver() throws IOException {
+    void membersKeepTheirKeysThroughABrokenLaneAFailoverAndALeaderTransfer() throws IOException {
         cluster.declareQuorum(Q, ELASTIC);
         joinWithAHistory();
         Map<String, String> before = owners();
@@ -221,7 +221,7 @@ class ElasticFailoverTest extends FailoverScenario {
     }
 
     @Test
-    void aMessageThatTheNewLeaderLacksStillHoldsItsBucketAndCannotBeCommitted() {
+    void aDeliveryThatTheNewLeaderLacksStillBlocksItsBucketAndFailsItsTransaction() {
         cluster.declareQuorum(Q, ELASTIC);
         // This makes the third node take over.
         cluster.declare(STABLE, "busy", false, Map.of("x-queue-type", "quorum"));

@@ -119,7 +119,7 @@ class OrderlyStopTest extends FailoverScenario {
     }
 
     @Test
-    void aPollingConsumersFailureCountsAfterItsCancel() {
+    void aRejectAfterTheJavaClientsCancelCountsAsAFailure() {
         declareStrict("elastic");
         replay(worker(JAVA, "a"), "cancel; reject 1");
 

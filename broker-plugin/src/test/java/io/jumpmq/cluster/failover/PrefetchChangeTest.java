@@ -52,7 +52,7 @@ class PrefetchChangeTest extends FailoverScenario {
     }
 
     @Test
-    void otherClientsKeepTheLimitThatTheySubscribedWith() {
+    void clientsOtherThanPyAmqpKeepTheLimitThatTheySubscribedWith() {
         RecordingClient consumer = holdingTwo("Pika Python Client Library", STABLE, Map.of());
         setPrefetch(consumer, 5);
         expectDeliveries(consumer, 2);

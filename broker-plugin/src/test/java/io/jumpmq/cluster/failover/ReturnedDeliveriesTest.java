@@ -191,7 +191,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
 
     @ParameterizedTest
     @CsvSource({"retry, b c, ''", "elastic, b c, a", "classic, b c, a", "plain, '', a b c"})
-    void aConsumersOwnTimeoutIsANackOfItsOldestDelivery(String kind, String delivered, String dead) {
+    void aTimeoutFromAConsumerArgumentCountsAsANackOfTheOldestDelivery(String kind, String delivered, String dead) {
         declare(kind);
         RecordingClient worker = holdThree(THIRD, Map.of("x-consumer-timeout", 1_000));
         cluster.run(1_000);
@@ -211,7 +211,7 @@ class ReturnedDeliveriesTest extends FailoverScenario {
     }
 
     @Test
-    void withDelayedRetryARecoverIsANackAndTheHeaderCountsOnlyFailures() {
+    void withDelayedRetryARecoverRaisesTheAcquiredCountButNotTheDeliveryCount() {
         cluster.declareQuorum(Q, Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 10));
         publish(Q, "a");
         RecordingClient worker = connect().join(Q, Map.of());

@@ -63,7 +63,7 @@ class HandshakeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aNodeOfTheSnapshotReleaseIsRefusedWithUpgradeInstructions(boolean snapshotCalls) {
+    void aNodeOfAnUnsupportedOldReleaseIsRefusedWithUpgradeInstructions(boolean snapshotCalls) {
         NodeIdentity old = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", "0.1.0-SNAPSHOT");
         talk(with(snapshotCalls ? old : ONE), with(snapshotCalls ? ONE : old), Service.QUEUES, null);
         expectRefusal(Refusal.INCOMPATIBLE_VERSION, "'n2' runs JumpMQ 0.1.0-SNAPSHOT");

@@ -140,7 +140,9 @@ class NettyLinksTest {
         near.expect("closed");
         AtomicInteger calls = new AtomicInteger();
         await().until(
-                        () -> { // A single call could fall between two attempts.
+                        () -> {
+                            // Open lanes repeatedly, because a single one could arrive between two of the first node's
+                            // attempts.
                             other.links.open(
                                     one.self.node(),
                                     Service.MEMBERS,

@@ -43,7 +43,7 @@ class OutgoingTest {
     }
 
     @Test
-    void anAttemptFromBeforeThePeerReturnedIsRepeatedOnce() {
+    void aFailedConnectThatBeganBeforeThePeerReturnedIsRetriedOnce() {
         failAndOpenAgain();
         node.advance(Links.MAX_PAUSE_MILLIS);
         outgoing.peerLinked();
@@ -54,7 +54,7 @@ class OutgoingTest {
     }
 
     @Test
-    void aRouteIsDiscardedOnlyWithoutAConnectionAndAWaitingLane() {
+    void theStateForAPeerIsDiscardedOnlyWhenNoLaneIsOpenOrWaiting() {
         failAndOpenAgain();
         node.advance(Outgoing.UNUSED_MILLIS);
         assertThat(forgotten).isZero();

@@ -34,7 +34,7 @@ class CatchUpTest extends ThreeReplicas {
     }
 
     @Test
-    void missedDeletionsDeliveryCountsAndTablesArrive() {
+    void aFollowerGetsTheDeletionsDeliveryCountsAndBucketAssignmentsThatItMissed() {
         a.publish("1", "2");
         pass(100);
         ReplicaSet set = leaveBehindC();
@@ -67,7 +67,7 @@ class CatchUpTest extends ThreeReplicas {
     }
 
     @Test
-    void aFollowerThatOverrunsTheWindowGetsTheRestFromTheStore() {
+    void aFollowerThatFallsTooFarBehindGetsTheRestFromTheLeadersStore() {
         c.store.holdFlushes(true);
         adopt(leaveBehindC(), c);
         String[] bodies = {"x".repeat(20_000), "2", "3", "4"};

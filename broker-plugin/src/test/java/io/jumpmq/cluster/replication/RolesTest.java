@@ -108,7 +108,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void theQueueRunsAgainWhenAHandOverTimesOut() {
+    void theQueueRunsAgainWhenALeaderTransferTimesOut() {
         beginHandOverThatCannotBecomeSafe();
         pass(3_000);
         all.forEach(one -> one.store.holdFlushes(false));
@@ -120,7 +120,7 @@ class RolesTest extends ThreeReplicas {
     }
 
     @Test
-    void aSlowLeaderHandsOverToAFollowerThatHasFlushed() {
+    void aSlowLeaderTransfersLeadershipToAFollowerThatHasFlushed() {
         a.node.stallDisk(10_000);
         b.store.holdFlushes(true);
         a.publish("m");
@@ -133,7 +133,7 @@ class RolesTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aLeaderThatIsLowOnDiskSpaceHandsOverIfTheOthersAreAMajority(boolean areBothUp) {
+    void aLeaderThatIsLowOnDiskSpaceTransfersLeadershipIfTheOthersAreAMajority(boolean areBothUp) {
         if (!areBothUp) {
             links.leave(3);
         }

@@ -78,7 +78,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
-    void aSlowFollowerIsAwaitedUntilItsRemovalIsAdopted() {
+    void confirmsWaitForASlowFollowerUntilTheOtherReplicasKnowOfItsRemoval() {
         c.store.holdFlushes(true);
         a.publish("earlier");
         pass(400);
@@ -128,7 +128,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
-    void aFollowerIsNotProposedWhileItLacksASafeRecord() {
+    void aFollowerIsNotProposedForTheInSyncSetWhileItLacksASafeRecord() {
         a.declareDown(c.id);
         adopt(next().withInSync(a, b), a, b);
         c.store.holdFlushes(true);
@@ -142,7 +142,7 @@ class SafetyTest extends ThreeReplicas {
     }
 
     @Test
-    void publishersPauseWhileAFollowerInSyncIsHalfAWindowBehind() {
+    void publishersPauseWhileAFollowerInSyncLagsByHalfTheLanesByteLimit() {
         c.store.holdFlushes(true);
         a.publish("x".repeat(7_000));
         assertThat(a.requestCredit()).isDone();

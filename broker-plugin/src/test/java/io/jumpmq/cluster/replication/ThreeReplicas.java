@@ -77,8 +77,8 @@ abstract class ThreeReplicas {
     }
 
     /**
-     * Removes {@link #c} from the in-sync set and gives it a new generation. It follows again only once it has adopted
-     * the returned set.
+     * Removes {@link #c} from the in-sync set and gives it a new generation, as after a loss of data. It follows again
+     * only once the test has passed it the returned set.
      */
     ReplicaSet leaveBehindC() {
         Next next = next();
