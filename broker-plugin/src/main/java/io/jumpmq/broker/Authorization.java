@@ -89,7 +89,7 @@ public record Authorization(
         }
     }
 
-    /** Whether the user may use an exchange of this name with any routing key, whatever type it has. */
+    /** Whether no topic permission restricts the user on an exchange of this name. */
     public boolean hasNoTopics(String exchange) {
         return user == null || !user.restrictsTopics(vhost.name(), exchange);
     }

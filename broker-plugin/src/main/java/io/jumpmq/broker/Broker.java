@@ -88,8 +88,8 @@ public final class Broker {
     }
 
     /**
-     * Creates an idle broker with this broker's users, so that they can log in while this broker is stopped. Any thread
-     * may call it.
+     * Creates an empty broker that knows only this broker's users, so that they can still log in while this broker is
+     * stopped. Any thread may call it.
      */
     public Broker dormant() {
         Broker dormant = new Broker(
@@ -127,7 +127,7 @@ public final class Broker {
         return commands.catalog();
     }
 
-    /** The actor that changes the catalog. */
+    /** The actor that executes commands to change the catalog. */
     public CatalogActor commands() {
         return commands;
     }
@@ -191,13 +191,13 @@ public final class Broker {
         listeners.add(listener);
     }
 
-    /** See {@link BrokerListener#consuming}. */
+    /** Tells the listeners that a client of this node asks to consume; see {@link BrokerListener#consuming}. */
     public void consuming(QueueRecord queue, FieldTable arguments, boolean autoAck) {
         listeners.forEach(listener -> listener.consuming(queue, arguments, autoAck));
     }
 
     /**
-     * Sets the format of the firehose's copies, since not every format can hold their headers. Call it before clients
+     * Sets the message format of firehose traces, since not every format can hold their headers. Call it before clients
      * connect.
      */
     public void traceIn(MessageFormat format) {

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * Finds out when a queue has finished all messages that were routed to it before a ring changed. It is thread-safe. A
- * future fails with {@link QueueUnreachableException} if the queue does not answer.
+ * Finds out when a queue has settled all messages that were routed to it before a ring changed, for draining that
+ * queue. It is thread-safe. Its futures fail with {@link QueueUnreachableException} if the queue does not answer.
  */
 public final class DrainProbe {
     private final Broker broker;
@@ -34,7 +34,7 @@ public final class DrainProbe {
         return highest;
     }
 
-    /** Returns the unfinished messages of a queue that this node leads. */
+    /** Returns the number and the positions of the ready and unsettled messages of a queue that this node leads. */
     public CompletableFuture<Remainder> remainder(QueueRecord queue) {
         QueueLeader leader = broker.queues().localQueue(queue.site().id());
         return leader == null

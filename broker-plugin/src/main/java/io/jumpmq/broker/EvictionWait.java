@@ -9,9 +9,9 @@ import io.jumpmq.broker.queue.port.QueueReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the declaration of another node's {@linkplain QueueRecord#isTemporary temporary queue} until that queue
- * answers or is evicted. The clients of a failed node reconnect long before the eviction, and many of them treat a
- * refused declaration as fatal.
+ * Delays a client's declaration of a {@linkplain QueueRecord#isTemporary temporary queue} that already exists on
+ * another node, until that queue answers or is evicted (deleted because its node stays unreachable). The clients of a
+ * failed node reconnect long before the eviction, and many of them treat a refused declaration as fatal.
  */
 public final class EvictionWait {
     /**

@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes a transfer's messages to exchanges. A message that no queue takes has failed. */
+/**
+ * The destination of a {@link Transfer}, such as a shovel or an operator's move of messages: it publishes each message
+ * to an exchange of this broker. A message that no queue accepts counts as failed.
+ */
 public final class ExchangeTarget implements Transfer.Target {
     private final Broker broker;
     private final VirtualHost vhost;
@@ -43,10 +46,10 @@ public final class ExchangeTarget implements Transfer.Target {
     private @Nullable Delivery blocked;
 
     /**
-     * Creates a target that publishes as the firehose's user.
+     * Creates a target.
      *
-     * @param firehose names the broker, loop, virtual host and user
-     * @param pacing null for a short batch, which must not wait for credit or an alarm
+     * @param firehose traces the publishes, and also supplies the broker, loop, virtual host and user for them
+     * @param pacing the flow control; null for a short batch, which must not wait for credit or an alarm
      * @param isCopy whether the messages come from this cluster, so that deduplication must not discard them
      * @param prepare returns the message to publish, with its exchange, or throws an {@link AmqpException} to refuse it
      */

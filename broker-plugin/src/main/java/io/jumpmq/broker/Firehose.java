@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * @param connection the name of the connection that publishes or receives the message
  */
 public record Firehose(Broker broker, Loop from, VirtualHost vhost, String connection, int channel, String user) {
-    /** Traces are dropped while a loop has sent this many bytes to their queue without a credit grant. */
+    /**
+     * Trace messages to a queue are dropped once a loop has sent it this many bytes for which it has not returned
+     * credit.
+     */
     private static final long MAX_OUTSTANDING_BYTES = 4 << 20;
 
     private static final String EXCHANGE = "amq.rabbitmq.trace";

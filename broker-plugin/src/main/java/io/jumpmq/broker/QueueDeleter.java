@@ -14,7 +14,10 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
-/** The requester's side of {@link QueuePort#delete}, for all protocols: asks the queue, then waits for this node's catalog. */
+/**
+ * Deletes a queue for a client of any protocol: calls {@link QueuePort#delete}, and answers once this node's catalog
+ * shows the deletion.
+ */
 public final class QueueDeleter {
     /** The answer for the client. */
     public interface Reply {

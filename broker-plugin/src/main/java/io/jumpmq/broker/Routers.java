@@ -53,7 +53,10 @@ public interface Routers {
         return null;
     }
 
-    /** On a node, the index of the last catalog entry that changed a route. */
+    /**
+     * On a node, the index of the last entry of the catalog's log that changed routing. A router that has not applied
+     * that entry may route wrongly.
+     */
     default long routeIndex() {
         return 0;
     }

@@ -121,8 +121,8 @@ public final class Catalog {
     }
 
     /**
-     * Returns where a queue is stored, with the node's current incarnation instead of the one in which the queue was
-     * placed there.
+     * Returns where a queue is stored. Unlike {@link QueueRecord#site}, the result names the node's current
+     * incarnation, even if the node has restarted since it got the queue.
      */
     public QueueSite currentSite(QueueRecord queue) {
         QueueSite site = queue.site();
@@ -169,7 +169,7 @@ public final class Catalog {
                 .toList();
     }
 
-    // The methods from here on are called while a change is applied.
+    // The methods below are called only while a change is applied.
 
     void created(Change.VhostCreated created) {
         vhosts.computeIfAbsent(created.name(), VirtualHost::new).describe(created);
@@ -317,8 +317,8 @@ public final class Catalog {
     /**
      * Applies a change.
      *
-     * @throws InapplicableException if the change does not fit the catalog, and may be partly applied. That never
-     *     happens to a change that was decided on this catalog
+     * @throws InapplicableException if the change does not fit the catalog's state; it may then be partly applied. That
+     *     never happens to a change that was computed from this state
      */
     public void apply(Change change) {
         applyAll(List.of(change));
@@ -374,7 +374,7 @@ public final class Catalog {
     /** Whether a change must be stored. Call it just before the change is applied. */
     public boolean isDurable(Change change) {
         if (change instanceof Change.RingNoted) {
-            return false; // No client waits for an entry of a ring's history.
+            return false; // No client waits for a ring history entry.
         }
         if (change instanceof Change.ExchangeDeclared declared) {
             return declared.durable();

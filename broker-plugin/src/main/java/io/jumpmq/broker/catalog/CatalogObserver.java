@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives the catalog's changes, on the catalog's loop. */
 public interface CatalogObserver {
-    /** A queue was declared. Returns its port, or null if it has none. */
+    /** A queue was declared. Returns the port through which this node sends requests to it, or null if it has none. */
     @Nullable QueuePort queueDeclared(QueueRecord queue);
 
-    /** A queue has a new leader or other replicas. Its port stays the same. */
+    /** A queue's leader or replicas have changed. Its {@link QueuePort} stays the same. */
     void queuePlaced(QueueRecord queue);
 
     /** A queue was deleted. */
@@ -29,7 +29,7 @@ public interface CatalogObserver {
      */
     default void queueLostKeys(QueueRecord queue) {}
 
-    /** The next changes include a change of this exchange's ring. */
+    /** Called before this exchange's ring changes. */
     default void ringChanging(VirtualHost vhost, ExchangeRecord ring) {}
 
     /** A virtual host was deleted, so its connections must close. */

@@ -31,7 +31,10 @@ public sealed interface Change {
     /** The maximum size of an encoded change. Only a ring in a catalog snapshot may be larger. */
     int MAX_BYTES = 16 << 20;
 
-    /** A change that is accepted on a full disk: it removes something, or it is small and accompanies a removal. */
+    /**
+     * A change that is accepted even on a full disk, because it removes something, or is small and accompanies a
+     * removal.
+     */
     sealed interface Shrinking extends Change {}
 
     /** A change that alters an exchange's ring, if the exchange has one. */
@@ -50,7 +53,7 @@ public sealed interface Change {
 
         String name();
 
-        /** The ids under which the nodes store the queue's messages. */
+        /** The ids under which the nodes' message stores keep the queue's messages. */
         Set<Long> sites();
     }
 
@@ -86,9 +89,10 @@ public sealed interface Change {
      * A queue was declared.
      *
      * @param id never used for another queue
-     * @param home its leader. A queue that is not recoverable ends with this incarnation
+     * @param home the node that leads it. A queue that does not survive a restart is deleted when this incarnation ends
      * @param owner the connection that it is exclusive to, or null
-     * @param elastic not implied by the arguments, because earlier releases stored {@code x-elastic} and ignored it
+     * @param elastic whether it is elastic. The arguments do not tell, because earlier releases stored {@code
+     *     x-elastic} and ignored it
      */
     record QueueDeclared(
             String vhost,
@@ -131,7 +135,7 @@ public sealed interface Change {
     }
 
     /**
-     * A queue has a new leader, or its move has advanced.
+     * A queue has a new leader, or its move to another node has reached the next step.
      *
      * @param move the move in progress; null if there is none
      */
@@ -181,7 +185,7 @@ public sealed interface Change {
         }
     }
 
-    /** An ordered ring has moved keys away from a queue. */
+    /** Begins a {@link RingWait}: an ordered ring has moved keys away from a queue. */
     record WaitBegun(String vhost, RingWait ringWait) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -198,8 +202,8 @@ public sealed interface Change {
     }
 
     /**
-     * Equivalent to a {@link WaitBegun} and a {@link QueueEpochRaised} for each of several queues that only lose keys,
-     * all to the same queues.
+     * A compact form for several queues that lose keys to the same queues, and gain none. It is equivalent to a {@link
+     * WaitBegun} and a {@link QueueEpochRaised} for each of them.
      */
     record WaitsBegun(
             String vhost, String exchange, long ringEpoch, long epoch, List<String> losing, List<Long> gaining)
@@ -427,7 +431,7 @@ public sealed interface Change {
         }
     }
 
-    /** Replaces a member's tags. */
+    /** Replaces a cluster node's tags. */
     record NodeTagged(NodeId node, NodeTags tags) implements Change {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -435,7 +439,10 @@ public sealed interface Change {
         }
     }
 
-    /** The majority has deleted this connection's exclusive queues. The catalog remembers that until its node has closed it. */
+    /**
+     * The cluster has deleted this connection's exclusive queues, because its node was unreachable for too long. The
+     * catalog remembers the connection until that node has closed it.
+     */
     record ConnectionEvicted(ConnectionId connection) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -443,7 +450,7 @@ public sealed interface Change {
         }
     }
 
-    /** An evicted connection is closed. */
+    /** The connection of a {@link ConnectionEvicted} has been closed, so the catalog no longer needs to remember it. */
     record EvictionCompleted(ConnectionId connection) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -568,9 +575,7 @@ public sealed interface Change {
         }
     }
 
-    /**
-     * The cluster's log has a new leader. In a snapshot, this change holds all elections that the catalog remembers.
-     */
+    /** A new catalog leader was elected. In a snapshot, this change holds all elections that the catalog remembers. */
     record LeaderElected(Elections elections) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {

@@ -244,7 +244,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean ringNoted(Change.RingNoted noted) {
         VirtualHost vhost = vhost(noted.vhost(), noted);
         Rings.note(vhost, noted);
-        if (noted.before().length == 0) { // An entry with an earlier state only restores the history from a snapshot.
+        if (noted.before().length == 0) { // An entry that carries its own earlier ring state comes from a snapshot, and no ring change follows it.
             observer.ringChanging(vhost, vhost.requireExchange(noted.exchange()));
         }
         return false;

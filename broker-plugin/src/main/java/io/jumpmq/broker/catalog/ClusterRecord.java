@@ -25,20 +25,24 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's replicated state, and the log index that this node has applied. It is empty on a standalone node. The
- * catalog's loop changes it. Any thread may read it, except for request results and evictions.
+ * The cluster's replicated state, such as its member nodes and its catalog version, and the log index that this node
+ * has applied. It is empty on a standalone node. The catalog's loop changes it. Any thread may read it, except for
+ * request results and evicted connections.
  */
 public final class ClusterRecord {
     /** The limit for voting members and non-voting learners together. */
     public static final int MAX_MEMBERS = 7;
 
     /**
-     * The highest catalog version that this software supports. A version's rules apply only when all members support
-     * it.
+     * The highest catalog version that this software supports. Catalog versions act like RabbitMQ's feature flags: a
+     * version's features are enabled only when all nodes support it.
      */
     public static final int CATALOG_VERSION = 6;
 
-    /** From this version on, connections are evicted, a stop deletes transient queues, and transient exchanges outlive their node. */
+    /**
+     * From this catalog version on, an unreachable node's connections lose their exclusive queues, a node's shutdown
+     * deletes its transient queues, and transient exchanges survive their node's restart.
+     */
     public static final int NODE_LIFECYCLE = 3;
 
     /**
@@ -47,13 +51,19 @@ public final class ClusterRecord {
      */
     public static final int REPLICATION = 4;
 
-    /** From this version on, {@linkplain QueueRecord#isTemporary temporary queues} are evicted. */
+    /**
+     * From this version on, the {@linkplain QueueRecord#isTemporary temporary queues} of a node that stays unreachable
+     * are deleted.
+     */
     public static final int QUEUE_EVICTION = 5;
 
     /** From this version on, members have {@link NodeTags}, and replicas spread over {@code Zones}. */
     public static final int ZONES = 5;
 
-    /** From this version on, a candidate may ask for an election: {@link ReplicaRequest.Kind#ELECT}. */
+    /**
+     * From this version on, a restarted replica may ask for the election of its queue's leader: {@link
+     * ReplicaRequest.Kind#ELECT}.
+     */
     public static final int CANDIDATE_ELECTIONS = 5;
 
     /**
@@ -65,7 +75,10 @@ public final class ClusterRecord {
     /** From this version on, {@code QueueIds} chooses a new queue's id. */
     public static final int SPREAD_QUEUE_IDS = 5;
 
-    /** From this version on, a leader saves the stamps of consumed messages for its successor. */
+    /**
+     * From this version on, a queue's leader saves the stamps of consumed messages, so that the next leader recognizes
+     * a resend of them.
+     */
     public static final int SAVED_STAMPS = 6;
 
     /** From this version on, a deduplication window lets a message with an {@code Exemption} pass. */
@@ -173,7 +186,10 @@ public final class ClusterRecord {
         return window == null ? null : window.find(number);
     }
 
-    /** The connections of an incarnation that were evicted and are not known to be closed. On the catalog's loop. */
+    /**
+     * The connections of an incarnation whose exclusive queues were deleted while it was unreachable, and which may
+     * still be open. Call it on the catalog's loop.
+     */
     public Set<ConnectionId> evicted(Incarnation node) {
         return Collections.unmodifiableSet(evicted.getOrDefault(node, Set.of()));
     }
@@ -217,8 +233,8 @@ public final class ClusterRecord {
     }
 
     /**
-     * Whether all members support replication, but the catalog version has not been raised to it yet. False for a new
-     * cluster with one member, which still admits older nodes.
+     * Whether all members support replication, but it is not enabled yet, as while an older release's queue move is
+     * still running. False for a new cluster with one member, which still admits older nodes.
      */
     boolean awaitsOnlyMoves() {
         return version == NODE_LIFECYCLE && allKnow(REPLICATION);
@@ -259,7 +275,7 @@ public final class ClusterRecord {
 
     /**
      * Checks that all members can read a command and carry it out. A queue move is refused until replication is
-     * enabled; a move that an older node proposes is still decided by the rules of that release.
+     * enabled. A move that an older node proposes does not pass this check, and still follows that release's rules.
      *
      * @throws AmqpException PRECONDITION_FAILED if the command needs a feature that is not enabled yet
      */
@@ -298,7 +314,7 @@ public final class ClusterRecord {
         }
     }
 
-    // The methods from here on are called while a change is applied.
+    // The methods below are called only while a change is applied.
 
     void found(Change.ClusterFounded change) {
         founded = change;

@@ -27,7 +27,7 @@ public sealed interface Command {
         String vhost();
     }
 
-    /** A command that nodes before {@link ClusterRecord#REPLICATION} cannot read. */
+    /** A command that nodes with a catalog version below {@link ClusterRecord#REPLICATION} cannot read. */
     sealed interface OfReplicas extends Command {}
 
     record DeclareExchange(
@@ -149,8 +149,8 @@ public sealed interface Command {
     }
 
     /**
-     * Ends a queue's {@linkplain RingWait ring waits} up to an epoch, because the queue has settled the awaited
-     * messages.
+     * Ends the {@linkplain RingWait ring waits} for a queue, up to a {@linkplain QueueRecord#epoch queue epoch},
+     * because the queue has settled the messages that others wait for.
      */
     record EndWaits(String vhost, long queueId, long epoch) implements InVirtualHost {
         @Override
@@ -162,7 +162,8 @@ public sealed interface Command {
     /**
      * As {@link EndWaits}, for waits that have timed out.
      *
-     * @param endsChain whether the waits that are chained to them end too
+     * @param endsChain whether to also end the later waits that these have been blocking; see {@link
+     *     RingWaits#isChained}
      */
     record TimeOutWaits(String vhost, long queueId, long epoch, boolean isUnreachable, boolean endsChain)
             implements InVirtualHost {
@@ -172,7 +173,10 @@ public sealed interface Command {
         }
     }
 
-    /** Ends all waits of a ring, so that messages may overtake earlier ones of their keys. */
+    /**
+     * Ends all ring waits of an exchange at an operator's request. Messages may then overtake earlier ones with the
+     * same key.
+     */
     record ReleaseRing(String vhost, String exchange) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -181,8 +185,9 @@ public sealed interface Command {
     }
 
     /**
-     * Records that messages have left a queue unprocessed while other queues waited for them. It ends no wait, and
-     * these waits may have ended already. It requires that all members know {@link ClusterRecord#BOUNDED_WAITS}.
+     * Records that key order may be broken, because messages have left a queue unprocessed while other queues waited
+     * for them. It does not end the given ring waits, which may have ended already. All nodes must support {@link
+     * ClusterRecord#BOUNDED_WAITS}.
      */
     record RecordLostOrder(String vhost, List<RingWait> ringWaits, LostOrder.Cause cause) implements InVirtualHost {
         public RecordLostOrder {
@@ -195,7 +200,10 @@ public sealed interface Command {
         }
     }
 
-    /** Restores a queue's epoch from its log, after the catalog has lost the change that raised it. */
+    /**
+     * Restores a {@linkplain QueueRecord#epoch queue's epoch} from its message log, after the catalog has lost the
+     * change that raised it.
+     */
     record RaiseQueueEpoch(String vhost, String name, long id, long epoch) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -406,10 +414,13 @@ public sealed interface Command {
         }
     }
 
-    /** A command that nodes from before {@linkplain Retirement retirements} cannot read. */
+    /** A command that only nodes which support {@linkplain Retirement retirements} can read. */
     sealed interface OfRetirement extends InVirtualHost {}
 
-    /** Removes queues from a ring in one step, and has their leaders move their messages. */
+    /**
+     * Removes queues from a ring in one step, and makes each of them move its messages to their keys' new queues; see
+     * {@link Retirement}.
+     */
     record RetireQueues(String vhost, String exchange, List<String> queues, OptionalLong ifEpoch)
             implements OfRetirement {
         public RetireQueues {
@@ -423,10 +434,11 @@ public sealed interface Command {
     }
 
     /**
-     * Moves a {@link Retirement} to its next phase: ends its detour or, if it has no detour, ends the retirement.
+     * Moves a {@link Retirement} to its next phase. If the queue's former keys are still routed to it (the detour),
+     * that stops; otherwise the retirement ends.
      *
      * @param reopens whether to keep the detour instead, and give it the queue's current epoch so that the queue
-     *     accepts its publishes again
+     *     accepts publishes on the detour again
      */
     record AdvanceRetirement(String vhost, Retirement retirement, boolean reopens) implements OfRetirement {
         @Override
@@ -443,7 +455,7 @@ public sealed interface Command {
         }
     }
 
-    /** A command that nodes from before shovels cannot read. */
+    /** A command that only nodes which support shovels can read. */
     sealed interface OfShovel extends Command {}
 
     /** Declares a shovel, or replaces the one of that name. */
@@ -548,9 +560,9 @@ public sealed interface Command {
     }
 
     /**
-     * Reports that a node has completed a step of a queue's move.
+     * Reports that a node has completed a step of a queue's move to another node.
      *
-     * @param home the id of the new leader's {@code QueueSite}, which identifies the move
+     * @param home the id of the {@code QueueSite} that the queue is moving to, which identifies the move
      */
     record StepMove(String vhost, String name, long home, QueueMove.Step step, Incarnation by)
             implements InVirtualHost {
@@ -572,8 +584,8 @@ public sealed interface Command {
     }
 
     /**
-     * A batch of replica changes that queue leaders or the controller request. A stale or impossible request is
-     * skipped, and does not affect the others.
+     * A batch of replica changes, requested by queue leaders or by a node's {@code Controller}, which repairs the
+     * placement of replicas. A stale or impossible request is skipped, and does not affect the others.
      */
     record ChangeReplicas(List<ReplicaRequest> requests) implements OfReplicas {
         @Override
@@ -620,7 +632,10 @@ public sealed interface Command {
         }
     }
 
-    /** A node's store may have lost data: its replicas get a new generation and leave the in-sync sets. */
+    /**
+     * Reports that a node's store may have lost data. Its replicas no longer count as in sync, and their generation
+     * numbers rise, which invalidates their earlier reports.
+     */
     record RenewReplicas(NodeId node) implements OfReplicas {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -629,10 +644,10 @@ public sealed interface Command {
     }
 
     /**
-     * Reports the progress of a node's replicas just before the node records its start. A replica that is not listed
-     * has recorded no progress.
+     * Reports how far each replica on a restarting node had replicated, just before the node records its start. A
+     * replica that is not listed has stored no {@link Progress}.
      *
-     * @param isRestored whether the node's directory is marked as a backup
+     * @param isRestored whether the node's data directory is marked as a backup
      */
     record ReportRestart(Incarnation node, List<Stored> replicas, boolean isRestored) implements OfReplicas {
         /** One replica in the node's store. */
@@ -645,9 +660,9 @@ public sealed interface Command {
     }
 
     /**
-     * The controller's view of which nodes are reachable. Queues whose leader is lost fail over.
+     * The catalog leader's view of which nodes are reachable. Queues whose leader is lost fail over.
      *
-     * @param version the version of the {@link NodeAvailability} that the controller knew; the report is skipped if
+     * @param version the version of the {@link NodeAvailability} on which the report is based; the report is skipped if
      *     that has changed since
      */
     record ReportReach(long version, List<NodeId> down, List<NodeAvailability.Cut> cuts) implements OfReplicas {

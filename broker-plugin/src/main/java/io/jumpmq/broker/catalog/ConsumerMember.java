@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer's arguments that only an elastic queue reads. */
+/** Parses the consumer arguments that only an elastic queue reads. */
 public final class ConsumerMember {
     private static final String ID = "x-member-id";
     private static final String WEIGHT = "x-weight";

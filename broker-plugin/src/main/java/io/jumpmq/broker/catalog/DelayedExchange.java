@@ -7,8 +7,8 @@ import io.jumpmq.plugin.Router;
 import java.util.function.Function;
 
 /**
- * The type {@code x-delayed-message}. Such an exchange has the router of the type that {@code x-delayed-type} names, and a
- * {@linkplain HoldingQueues holding queue} for the messages that are not due yet.
+ * The exchange type {@code x-delayed-message}. Such an exchange routes like the type that {@code x-delayed-type} names.
+ * It keeps the messages that are not due yet in a hidden quorum queue, its {@linkplain HoldingQueues holding queue}.
  */
 public final class DelayedExchange implements ExchangeType {
     static final String NAME = "x-delayed-message";

@@ -29,7 +29,7 @@ public final class ElasticArguments {
     private static final String HEADER = "x-hash-header";
     private static final String PROPERTY = "x-hash-property";
 
-    /** All arguments that this class reads. The tests list the effect of each. */
+    /** All arguments that this class reads. A test must describe the effect of each. */
     static final List<String> NAMES =
             List.of(ELASTIC, BUCKETS, HEADER, PROPERTY, "x-" + BUCKET_PREFETCH, "x-" + MEMBER_GRACE, "x-" + MEMBER_TTL);
 
@@ -39,7 +39,7 @@ public final class ElasticArguments {
     /** The same limit as for basic.qos. */
     private static final long MAX_PREFETCH = 65_535;
 
-    /** The highest values of the policy keys, and of their arguments. */
+    /** The maximum value of each numeric policy key, and of the argument of the same name. */
     static final Map<String, Long> MAX_VALUES =
             Map.of(BUCKET_PREFETCH, MAX_PREFETCH, MEMBER_GRACE, MAX_MILLIS, MEMBER_TTL, MAX_MILLIS);
 
@@ -53,7 +53,8 @@ public final class ElasticArguments {
 
     /**
      * Converts the booleans and numbers that a declaration gives as text. This happens before the command enters the
-     * log, so nodes of all releases decide it alike. A plain queue that was stored with such text still matches it.
+     * log, so that nodes of all releases compute the same result from it. Redeclaring a plain queue that was stored
+     * with such text still succeeds.
      */
     public static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
         FieldTable arguments = declare.arguments();

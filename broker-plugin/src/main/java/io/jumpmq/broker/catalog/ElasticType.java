@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class ElasticType {
     public static final String NAME = "elastic";
 
-    /** A full queue drops nothing. At-least-once dead-lettering also needs this. */
+    /** A full queue refuses new messages instead of dropping old ones. At-least-once dead-lettering also needs this. */
     static final String OVERFLOW = "reject-publish";
 
     static final String DEAD_LETTER_STRATEGY = "at-least-once";
@@ -37,7 +37,7 @@ public final class ElasticType {
         return switch (option) {
             case BALANCE -> Balance.AUTO.text();
             case DEDUPLICATION_WINDOW -> WINDOW_MILLIS;
-            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER; // Not the message id, which applications often reuse.
+            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER; // The default is not the message id, because applications often reuse that.
             case RETRY_TYPE -> "all";
             case RETRY_MIN -> FIRST_DELAY_MILLIS;
             case RETRY_MULTIPLIER -> DELAY_MULTIPLIER;

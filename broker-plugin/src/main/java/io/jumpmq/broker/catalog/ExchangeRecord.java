@@ -156,7 +156,10 @@ public final class ExchangeRecord implements Destination {
         return ordering;
     }
 
-    /** See {@link RingSettings#RETIRE_AFTER}. */
+    /**
+     * How long a bound queue may be without consumers before it is removed from the ring; see {@link
+     * RingSettings#RETIRE_AFTER}.
+     */
     public long retireAfterMillis() {
         return retireAfterMillis;
     }
@@ -166,8 +169,8 @@ public final class ExchangeRecord implements Destination {
     }
 
     /**
-     * Whether the plugin of its type is missing. Until the node starts with that plugin, the exchange routes nothing
-     * and keeps its bindings.
+     * Whether the plugin that provides this exchange's type is missing. Until the node starts with that plugin, the
+     * exchange routes nothing and keeps its bindings.
      */
     public boolean waitsForType() {
         return router instanceof WaitingRouter;

@@ -20,7 +20,7 @@ public final class ExchangeTypes {
 
     ExchangeTypes(Iterable<ExchangeType> types) {
         types.forEach(type -> this.types.put(type.name(), type));
-        // An older plugin may provide this type.
+        // If a plugin already provides a type of this name, the plugin's type is kept.
         this.types.putIfAbsent(DelayedExchange.NAME, new DelayedExchange(this::require));
     }
 
@@ -41,15 +41,15 @@ public final class ExchangeTypes {
         return type == null || lacksRouting ? new WaitingRouter() : type.create(wanted(declared));
     }
 
-    /** Whether exchanges of this type have holding queues. */
+    /** Whether exchanges of this type delay messages, which they keep in a hidden queue. */
     public boolean delays(String type) {
         return types.get(type) instanceof DelayedExchange;
     }
 
     /**
-     * Refuses a built-in type that a member of the cluster lacks, since that node refuses the declaration.
+     * Refuses a built-in type that an older node of the cluster lacks, since that node would refuse the declaration.
      *
-     * @throws AmqpException PRECONDITION_FAILED until the last member is upgraded
+     * @throws AmqpException PRECONDITION_FAILED until the last node is upgraded
      */
     public static void requireKnown(ExchangeType type, ClusterRecord cluster) {
         boolean isRecent = type instanceof ModulusHashExchange

@@ -62,7 +62,7 @@ public final class GroupSize {
 
     /**
      * Whether group sizes are validated. They are not while the cluster has older nodes, which accept any value,
-     * because all nodes must decide alike.
+     * because every node must accept or refuse the same commands.
      */
     private static boolean isChecked(ClusterRecord cluster) {
         return cluster.founded() == null || cluster.replicates();

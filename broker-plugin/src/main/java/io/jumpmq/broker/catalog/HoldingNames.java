@@ -7,7 +7,10 @@ import io.jumpmq.value.ShortString;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Maps a delayed exchange to the name of its holding queue, and back. */
+/**
+ * Maps the name of a delayed exchange to that of its holding queue, the hidden queue for its pending messages, and
+ * back.
+ */
 public final class HoldingNames {
     private static final String PREFIX = "amq.delayed.";
     public static final String EXCHANGE = "x-delayed-exchange";

@@ -1,6 +1,9 @@
 package io.jumpmq.broker.catalog;
 
-/** A change does not fit the catalog's state. Either another version wrote it, or there is a defect. */
+/**
+ * A change cannot be applied to the catalog's current state. Either another software version wrote the change, or there
+ * is a bug.
+ */
 public final class InapplicableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -5,7 +5,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Lets equal immutable values share one instance. It remembers a fixed number of recent values, and keeps none alive. */
+/**
+ * Lets equal immutable values share one instance. It remembers a fixed number of recent values, and does not prevent
+ * their garbage collection.
+ */
 final class Interner<T> {
     private static final int SLOTS = 256;
 

@@ -2,7 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import java.util.Set;
 
-/** The keys and values that say where a new queue's leader is placed. */
+/** The queue arguments and policy keys for the leader locator, which chooses the node for a new queue's leader. */
 public final class LocatorArgument {
     public static final String LEADER = "queue-leader-locator";
     public static final String MASTER = "queue-master-locator";

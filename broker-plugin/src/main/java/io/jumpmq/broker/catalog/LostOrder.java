@@ -14,9 +14,9 @@ public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause,
         /** The queue settled none of its older messages within the timeout. */
         STALLED,
         UNREACHABLE,
-        /** The queue was itself held back, directly or through other queues, by a wait that timed out. */
+        /** The queue was itself waiting, directly or through other queues, for a queue whose ring wait timed out. */
         CHAIN,
-        /** An operator released the ring. */
+        /** An operator ended all waits of the ring. */
         RELEASED,
         /** The queue was deleted while it had unacknowledged deliveries. */
         DELETED,

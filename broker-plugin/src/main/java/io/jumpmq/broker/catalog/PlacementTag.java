@@ -20,7 +20,7 @@ public final class PlacementTag {
 
     /**
      * Returns the name of a queue's placement tag; empty if it has none. The policy overrides the argument, as in
-     * RabbitMQ, and both override the setting of the leader's node.
+     * RabbitMQ, and both override the default that is configured on the leader's node.
      */
     public static String of(FieldTable arguments, EffectivePolicy policy, NodeTags leader) {
         return Objects.requireNonNullElse(
@@ -42,8 +42,8 @@ public final class PlacementTag {
     }
 
     /**
-     * Refuses an older node if a policy sets a placement tag. A formerly standalone node may have such a policy
-     * although its catalog version is still low.
+     * Refuses to admit an older node if a policy sets a placement tag. The catalog version alone does not show that: a
+     * cluster founded from a standalone node may have such a policy at a low version.
      */
     public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ZONES

@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue arguments since catalog version 5. Each is also a policy key, and accepts numbers as text. Earlier releases
- * stored them unchecked, so only a new declaration is refused for an invalid value; a stored one has no effect.
+ * The queue arguments that were added in catalog version 5 or later, such as those for deduplication and delayed retry.
+ * Each is also a policy key, and accepts numbers as text. Earlier releases stored them unchecked, so an invalid value
+ * is refused only in a new declaration; a stored invalid value has no effect.
  */
 public enum QueueOption {
     BALANCE("balance", Values.words(Balance.TEXTS.toArray(String[]::new))),
@@ -30,7 +31,7 @@ public enum QueueOption {
     RETRY_MULTIPLIER("delayed-retry-multiplier", Values.decimals(1, 1_000)),
     ON_DELIVERY_LIMIT("on-delivery-limit", Values.words("dead-letter", "pause"));
 
-    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has options. */
+    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that supports any of these arguments. */
     public static final int FIRST_VERSION = 5;
 
     static final List<String> NAMES =
@@ -125,7 +126,10 @@ public enum QueueOption {
         return arguments.has(argument()) && parse(given) == null ? whyInvalid(given) : null;
     }
 
-    /** The value in effect: the lower of two integers, else the policy's, the argument's or the queue type's. Null if unset. */
+    /**
+     * Returns the value in effect, or null if none is set. If the policy and the argument both give an integer, the
+     * lower one wins. Otherwise the policy comes first, then the argument, then the queue type's default.
+     */
     @Nullable Object value(FieldTable arguments, EffectivePolicy policy) {
         Object argument = parse(arguments.get(argument()));
         Object ofPolicy = policy.definition().get(key);

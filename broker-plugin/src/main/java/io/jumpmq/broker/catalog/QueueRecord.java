@@ -106,7 +106,10 @@ public final class QueueRecord implements Destination {
         return policy;
     }
 
-    /** The {@link RingWait#epoch} of the last change in which it gained or lost keys of an ordered ring; else 0. */
+    /**
+     * The queue epoch: the {@linkplain RingWait#epoch number} of the last ordered ring change in which this queue
+     * gained or lost keys; 0 if there was none.
+     */
     public long epoch() {
         return epoch;
     }
@@ -132,7 +135,10 @@ public final class QueueRecord implements Destination {
         return placed;
     }
 
-    /** The node and store id that hold the queue's messages. For a replicated queue, these are the leader's. */
+    /**
+     * The node that holds the queue's messages, and the id under which it stores them. For a replicated queue, this is
+     * the leader's node.
+     */
     public QueueSite site() {
         Change.Placement where = placed;
         if (where instanceof Change.ReplicasChanged changed) {
@@ -142,8 +148,8 @@ public final class QueueRecord implements Destination {
     }
 
     /**
-     * Its replicas, from {@link ClusterRecord#REPLICATION} on: a quorum queue always has them, a classic queue from its first move on.
-     * Otherwise null.
+     * The queue's replica set, or null. From catalog version {@link ClusterRecord#REPLICATION} on, a quorum queue
+     * always has one, and a classic queue gets one when it is first moved to another node.
      */
     public @Nullable ReplicaSet replicas() {
         return placed instanceof Change.ReplicasChanged changed ? changed.replicas() : null;
@@ -169,7 +175,7 @@ public final class QueueRecord implements Destination {
         port = newPort;
     }
 
-    /** The port through which this node reaches the queue. */
+    /** The interface through which this node sends requests to the queue, wherever the queue runs. */
     public QueuePort port() {
         QueuePort attached = port;
         if (attached == null) {
@@ -214,7 +220,7 @@ public final class QueueRecord implements Destination {
         return declared.autoDelete();
     }
 
-    /** Whether it is transient, has no owner, and deletes itself when unused: by auto-delete or by expiry. */
+    /** Whether the queue is non-durable, is not exclusive, and is deleted when unused, by auto-delete or by expiry. */
     public boolean isTemporary() {
         return !durable()
                 && !isExclusive()
@@ -279,8 +285,8 @@ public final class QueueRecord implements Destination {
     }
 
     /**
-     * Hashes the same in every JVM run, although equality is by identity, because a fanout reaches its queues in hash
-     * order.
+     * Returns a hash that is the same in every JVM run, although equality is by identity. A fanout exchange delivers to
+     * its queues in hash order, and that order should be reproducible.
      */
     @Override
     public int hashCode() {

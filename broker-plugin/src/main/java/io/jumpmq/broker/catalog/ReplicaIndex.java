@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * catalog's loop.
  */
 public final class ReplicaIndex {
-    /** The controller adds no replica to a node while this many replicas are catching up on it. */
+    /** No replica is added to a node automatically while this many replicas are catching up on it. */
     public static final int CATCH_UPS_PER_NODE = 2;
 
     private static final Comparator<QueueRecord> BY_ID = Comparator.comparingLong(QueueRecord::id);
@@ -125,17 +125,20 @@ public final class ReplicaIndex {
         return CATCH_UPS_PER_NODE - (int) catchingUp;
     }
 
-    /** The queues that this node leads and for which a leader transfer is pending. */
+    /** The queues that the given node leads and for which a leader transfer is pending. */
     public Collection<QueueRecord> handingOver(NodeId node) {
         return Collections.unmodifiableSet(on(node).handingOver);
     }
 
-    /** The queues that another node leads, and whose preferred leader is on this one. */
+    /** The queues whose leadership should return to the given node, but which another node leads now. */
     public Collection<QueueRecord> preferring(NodeId node) {
         return Collections.unmodifiableSet(on(node).preferring);
     }
 
-    /** The queues that this node leads which have fewer replicas than their target; those with the fewest come first. */
+    /**
+     * The queues that the given node leads and that have fewer replicas than their target; those with the fewest come
+     * first.
+     */
     public Collection<QueueRecord> belowTarget(NodeId node) {
         return Collections.unmodifiableSet(on(node).belowTarget);
     }

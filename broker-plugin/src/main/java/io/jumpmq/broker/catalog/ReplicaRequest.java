@@ -4,24 +4,25 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * A change of a {@link ReplicaSet} that its leader or the controller asks for. It is skipped if it is stale or impossible.
+ * A requested change of a {@link ReplicaSet}. It comes from one of the queue's replicas, or from a node's {@code
+ * Controller}, which repairs the placement of replicas. It is skipped if it is stale or impossible.
  *
- * @param version of the set that the request is based on
+ * @param version the version of the set that the request is based on
  * @param node the replica concerned; the leader's own for {@link Kind#NEW_EPOCH}
  * @param seen for {@link Kind#HAND_OVER}: the highest position that may have been delivered
  */
 public record ReplicaRequest(String vhost, String name, long queueId, long version, Kind kind, NodeId node, long seen) {
     public enum Kind {
-        /** The replica has flushed every safe record, and the leader waits for it from now on. */
+        /** Marks a replica as in sync: it has flushed every safe record, and confirms wait for it from now on. */
         ADD_IN_SYNC,
         /**
-         * Removes a replica from the in-sync set because it is slow, full or unreachable, or dismisses a candidate that
-         * the leader no longer needs. Skipped if fewer than the minimum would stay in sync.
+         * Removes a replica from the in-sync set because it is slow, full or unreachable, or removes one of the {@link
+         * ReplicaSet#candidates} that the leader no longer needs. Skipped if fewer than the minimum would stay in sync.
          */
         REMOVE_IN_SYNC,
         /** The leader has resigned, and this replica, which is in sync, is to lead. */
         HAND_OVER,
-        /** The same leader continues in a new epoch. */
+        /** The same leader continues in a new leader epoch. */
         NEW_EPOCH,
         /** From the controller: the queue has too few replicas and gets one on this node. */
         GROW,

@@ -5,8 +5,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of one incarnation's requests that may still be repeated. A result is dropped once its request has been
- * answered.
+ * Remembers the results of the catalog requests from one run of a node, so that a resent request is not executed twice.
+ * A result is dropped once the sender has received its answer.
  */
 final class RequestWindow {
     private final TreeMap<Long, Change.RequestDecided> decided = new TreeMap<>();

@@ -31,8 +31,8 @@ public final class Retirements {
     }
 
     /**
-     * The epoch that publishes from a ring carry to this queue: that of its detour if it has one, and otherwise its
-     * own.
+     * Returns the {@linkplain QueueRecord#epoch queue epoch} to send with a message that a ring routes to this queue.
+     * While a retiring queue still receives its former keys, that is the epoch stored in its {@link Retirement}.
      */
     public long routeEpoch(QueueRecord queue) {
         Retirement running = of(queue);
@@ -40,7 +40,7 @@ public final class Retirements {
     }
 
     /**
-     * Sets a queue's retirement, and updates the ring's detours.
+     * Sets a queue's retirement, and tells the ring which keys must still be routed to retiring queues.
      *
      * @param next null if the queue's retirement ends
      */

@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of an elastic queue, as a ring in front of that queue routes it.
+ * A key of an elastic queue that is fed by a ring. It is used to find out whether a change of that ring moves the key
+ * to another queue.
  *
  * @param hash the ring's hash of the key's messages; empty if the key does not determine it
  * @param entrances the queue, and the exchanges that lead to it
@@ -87,7 +88,7 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
     }
 
     /**
-     * The same for a ring with any kind of destination.
+     * Whether a change may move a key away from its queue, for a ring with any type of destination.
      *
      * @param leadsHere whether a destination leads to the key's queue
      */

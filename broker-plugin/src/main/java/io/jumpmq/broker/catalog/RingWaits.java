@@ -29,13 +29,16 @@ public final class RingWaits {
     public static final Comparator<RingWait> OLDEST_FIRST = (a, b) ->
             a.epoch() == b.epoch() ? Long.compare(a.queueId(), b.queueId()) : Long.compare(a.epoch(), b.epoch());
 
-    /** Equal to the length of a ring's history. */
+    /** The most losses of order that are remembered. It equals the length of a ring's history. */
     private static final int MAX_LOST_ORDERS = 100;
 
     private final Map<Long, Set<RingWait>> byLosing = new ConcurrentHashMap<>();
     private final Map<Long, Set<RingWait>> byGaining = new ConcurrentHashMap<>();
 
-    /** See {@link #followsTimeout}. Snapshots omit this set, so no catalog decision may depend on it. */
+    /**
+     * See {@link #followsTimeout}. Snapshots omit this set, so it may differ between nodes, and no command's result may
+     * depend on it.
+     */
     private final Set<RingWait> followingTimeout = new ConcurrentSkipListSet<>(OLDEST_FIRST);
 
     /** The recorded losses of order, by exchange name and ring epoch. */
@@ -95,8 +98,8 @@ public final class RingWaits {
     }
 
     /**
-     * Whether the wait's losing queue is itself held by an earlier wait. This wait then cannot end, since a key may
-     * have moved twice.
+     * Whether the wait is <i>chained</i>: the queue that lost the keys is itself held back by an earlier wait. This
+     * wait cannot end before that one, since a key may have moved twice.
      */
     public boolean isChained(RingWait ringWait) {
         return firstAwaitedBy(ringWait.queueId()) < ringWait.epoch();
@@ -150,11 +153,11 @@ public final class RingWaits {
         return queues.get(id);
     }
 
-    /** The highest epoch of any queue or wait; 0 if ordered rings have left nothing in the catalog. */
+    /** The highest {@linkplain QueueRecord#epoch queue epoch} that any queue or wait has; 0 if none has one. */
     public long lastEpoch() {
         long ofQueues = queues.values().stream().mapToLong(QueueRecord::epoch).reduce(0, Math::max);
         return byLosing.keySet().stream()
-                .filter(id -> !queues.containsKey(id)) // An existing queue's epoch already covers its waits.
+                .filter(id -> !queues.containsKey(id)) // An existing queue's epoch is at least that of its waits.
                 .flatMap(id -> ofQueue(id).stream())
                 .mapToLong(RingWait::epoch)
                 .reduce(ofQueues, Math::max);
@@ -208,7 +211,7 @@ public final class RingWaits {
         queues.remove(queue.id());
     }
 
-    /** Notes that a wait is about to time out. */
+    /** Called before a wait times out. It marks the waits that are chained to it, for {@link #followsTimeout}. */
     void timingOut(long queueId, String exchange, long ringEpoch) {
         ofQueue(queueId).stream()
                 .filter(ringWait ->

@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 /**
  * A dynamic shovel as the catalog stores it.
  *
- * @param user who declared it. An end in this broker whose URI names no user acts with this user's current permissions. Empty
- *     if the node's operator declared it, as in a definitions file, and no permissions restrict it
+ * @param user who declared it. A local source or destination whose URI names no user gets this user's current
+ *     permissions. It is empty if the node's operator declared the shovel, as in a definitions file; no permissions
+ *     restrict such a shovel
  * @param value the runtime parameter as it was given, which may contain passwords
  */
 public record Shovel(String vhost, String name, String user, FieldTable value) {
@@ -30,8 +31,8 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
     }
 
     /**
-     * The name of the durable queue in which an exchange source in this cluster collects messages. Every node computes the same
-     * name, and it changes only with the exchange or its key.
+     * The name of the durable queue that buffers the messages if the shovel's source is an exchange in this cluster.
+     * Every node computes the same name, and it changes only with the exchange or the binding key.
      */
     public String bufferName() {
         ShovelSettings.End source = settings().source().end();
@@ -40,7 +41,10 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         return "shovel-" + UUID.nameUUIDFromBytes(identity.getBytes(UTF_8));
     }
 
-    /** The existing queues of that name, in the virtual hosts of the source's URIs. They are deleted with the shovel. */
+    /**
+     * The existing queues named {@link #bufferName}, in the virtual hosts of the source's URIs. They are deleted with
+     * the shovel.
+     */
     public List<QueueRecord> buffers(Catalog catalog) {
         ShovelSettings.End source = settings().source().end();
         return source.uris().stream()

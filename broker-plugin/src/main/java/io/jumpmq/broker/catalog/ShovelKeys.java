@@ -17,7 +17,10 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the keys of a shovel's definition, and refuses those that it did not read. Its errors quote no values. */
+/**
+ * Parses a shovel's definition, and refuses unknown keys. Its error messages never quote values, which may contain
+ * passwords.
+ */
 final class ShovelKeys {
     private static final int MAX_BYTES = 64 << 10;
     private static final int MAX_URIS = 16;

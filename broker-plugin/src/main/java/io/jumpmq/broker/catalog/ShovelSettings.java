@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated settings of a {@link Shovel}, with defaults for the keys that it omits. Its text contains no passwords.
+ * The validated settings of a {@link Shovel}, with defaults for the keys that it omits. Their string form contains no
+ * passwords.
  *
  * @param reconnectDelaySeconds the wait after a failure; with 0, a failed shovel stays stopped until it is restarted
  */

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the store ids that a catalog uses. */
+/** Finds the ids under which the message stores keep the messages of a catalog's queues. */
 public final class SiteIds {
     private SiteIds() {}
 
@@ -22,8 +22,8 @@ public final class SiteIds {
     }
 
     /**
-     * As above, without the replicas of other nodes. A queue's initial replicas share one id, so only this shows a node
-     * that its own replica was dropped.
+     * As {@link #in(Iterable)}, but leaves out the replicas of other nodes. A queue's initial replicas all have the
+     * same id, so with them a node could not tell that its own replica was dropped.
      *
      * @param node null to keep the replicas of all nodes
      */

@@ -123,7 +123,7 @@ public final class VirtualHost {
         return ringWaits;
     }
 
-    /** The queues that have left its rings and are moving their remaining messages to other queues. */
+    /** The queues that have left this virtual host's rings and are moving their remaining messages to other queues. */
     public Retirements retirements() {
         return retirements;
     }
@@ -427,8 +427,9 @@ public final class VirtualHost {
     }
 
     /**
-     * Whether a ring has routed the message to a retiring queue. Such a route is treated as ordered on any ring,
-     * because the queue refuses the publishes that arrive while its detour ends.
+     * Whether a ring has routed the message to a retiring queue. Such a route is treated like that of an ordered ring,
+     * even if the ring is not ordered, because the queue refuses the publishes that arrive while its former keys are
+     * being switched to their new queues.
      */
     private boolean isDetour(ExchangeRecord exchange, @Nullable Destination destination) {
         return destination instanceof QueueRecord queue && retirements.of(queue) != null && exchange.hasRing();

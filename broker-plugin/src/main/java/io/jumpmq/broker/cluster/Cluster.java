@@ -42,7 +42,10 @@ public interface Cluster {
      */
     CompletableFuture<Void> forget(NodeId member);
 
-    /** The number of received frames and extensions that were ignored because only later versions know them. */
+    /**
+     * The number of frames and optional fields from other nodes that were ignored, because only later versions know
+     * them.
+     */
     long ignoredExtensions();
 
     /** Makes another voter the catalog's leader. */

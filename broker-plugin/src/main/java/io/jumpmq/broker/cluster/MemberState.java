@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a member, as far as this node knows it.
+ * The state of a cluster node, as far as this node knows it.
  *
- * @param incarnation null if this node has not heard from it since it started
- * @param appliedIndex the last log index that the member has applied; -1 if that is unknown
- * @param alarms descriptions of its alarms, such as a ring that differs
+ * @param incarnation null if this node has not heard from that node since its own start
+ * @param appliedIndex the last log index that the other node has applied; -1 if that is unknown
+ * @param alarms descriptions of its alarms, such as a ring that differs from that of the other nodes
  */
 public record MemberState(
         Member member,

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConsistentHashExchange implements ExchangeType {
     public static final String NAME = "x-consistent-hash";
 
-    /** All arguments that this type reads. The tests list the effect of each. */
+    /** All arguments that this type reads. A test must describe the effect of each. */
     public static final List<String> ARGUMENTS =
             List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm");
 
@@ -95,8 +95,8 @@ public final class ConsistentHashExchange implements ExchangeType {
         private volatile Ring<RingMember> ring;
 
         /**
-         * The detours of retiring queues, the oldest first. A detour is set before its queue leaves the ring, so read
-         * this field after the ring.
+         * The buckets that are still routed to retiring queues, the oldest {@link Detour} first. A detour is set before
+         * its queue leaves the ring, so read this field after the ring.
          */
         private volatile List<Detour> detours = List.of();
 
@@ -104,8 +104,8 @@ public final class ConsistentHashExchange implements ExchangeType {
         private final KeySource source;
 
         /**
-         * The member of each destination on the ring. A destination keeps its member, and so its counters, across
-         * changes. Only the catalog's loop uses it.
+         * The {@link RingMember} of each destination on the ring. A destination keeps the same object, and so its
+         * counters, across ring changes. Only the catalog's loop uses it.
          */
         private final Map<Destination, RingMember> members = new HashMap<>();
 

@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state of an exchange of a plugin's type: the router's last snapshot, and the binding changes that happened
- * while the plugin was missing. Replaying both gives the state that the router would have had without that gap.
+ * The stored state of an exchange whose type comes from a plugin: the last snapshot of its {@link Router}, and the
+ * binding changes that happened while the plugin was missing. Replaying both gives the state that it would have if the
+ * plugin had always been installed.
  *
  * @param state null for a new exchange
  */

@@ -38,7 +38,10 @@ public final class KeySample {
         /** The sample of no keys. */
         public static final Snapshot EMPTY = new Snapshot(Long.MAX_VALUE, new long[0]);
 
-        /** The sample of the keys that either has seen. Only below the lower bound do both hold every key. */
+        /**
+         * Merges two samples. The result uses the lower of their bounds, because above it one of them has discarded its
+         * keys.
+         */
         public Snapshot union(Snapshot other) {
             long lower = Math.min(bound, other.bound);
             return thinned(
@@ -69,7 +72,10 @@ public final class KeySample {
         }
     }
 
-    /** Stafford's variant 13 of the finalizer of MurmurHash3: a bijection, so different hashes have different marks. */
+    /**
+     * Computes a hash's mark with Stafford's variant 13 of the MurmurHash3 finalizer. That is a bijection, so different
+     * hashes have different marks.
+     */
     private static long mark(long hash) {
         long mixed = (hash ^ hash >>> 30) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * {@link HotKeys} that all loops feed. Each loop buffers its samples, and takes the shared lock only once per
- * {@value #BATCH} samples, or 2,048 messages. One sketch per loop would not do: that of an idle loop would never fade.
+ * A {@link HotKeys} counter that all loops feed. Each loop buffers its samples, and takes the shared lock only once per
+ * {@value #BATCH} samples, or 2,048 messages. A separate counter per loop would not work, because the old counts of an
+ * idle loop would never fade.
  */
 final class SharedHotKeys {
     private static final int BATCH = 64;

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A placeholder for the router of a missing plugin. It routes nothing, and records the binding changes that the router
- * will need when the plugin is installed again.
+ * Stands in for an exchange's {@link Router} while the plugin that provides its type is missing. It routes nothing, and
+ * records the binding changes to replay when the plugin is installed again.
  */
 public final class WaitingRouter implements Router {
     private byte @Nullable [] state;

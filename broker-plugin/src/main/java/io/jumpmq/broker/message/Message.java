@@ -93,12 +93,13 @@ public final class Message implements PublishedMessage {
     }
 
     /**
-     * The encoded properties; in the format of AMQP 0-9-1 for a message that a deprecated router is given.
+     * The encoded properties. For a message that is passed to a deprecated exchange plugin, they are in the format of
+     * AMQP 0-9-1.
      *
      * @deprecated only for routers of {@code io.jumpmq.broker.exchange.ExchangeType}; use {@link #header()}
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Callers are compiled jars.
+    @SuppressWarnings("InlineMeSuggester") // Only already compiled plugins call it.
     public byte[] properties() {
         return header.encoded();
     }
@@ -129,7 +130,7 @@ public final class Message implements PublishedMessage {
         return header;
     }
 
-    // The methods of PublishedMessage, for routers.
+    // The methods of PublishedMessage, which exchange types use to route.
 
     @Override
     public @Nullable Object header(String name) {

@@ -21,12 +21,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out {@code x-retire-after}: retires the queues that this node leads once they have had no consumer for that long.
- * Only the time in which another queue of the ring has a consumer counts, so the first consumer that returns after an outage
- * does not retire all other queues. The node has one timer, and only while a ring has the setting. On one event loop.
+ * Implements {@code x-retire-after}: once a queue that this node leads has had no consumer for that long, it is
+ * retired, that is, removed from its ring and emptied into the other queues. Only the time in which another queue of
+ * the ring has a consumer counts, so the first consumer that returns after an outage does not retire all other queues.
+ * The node has one timer, and only while a ring has the setting. It runs on one event loop.
  */
 public final class AbandonedQueues {
-    /** The user that the ring's history names. */
+    /** The user name that a ring's history shows for these retirements. */
     private static final String USER = "x-retire-after";
 
     private static final long POLL_MILLIS = 1_000;
@@ -34,7 +35,9 @@ public final class AbandonedQueues {
     /** How many queues of other nodes one poll asks for their consumers. */
     private static final int MAX_PROBES = 32;
 
-    /** A queue's time without consumers. A subscription between two polls starts another. */
+    /**
+     * A period in which a queue has had no consumer. It starts again if a consumer has subscribed between two polls.
+     */
     private static final class Absence {
         final long subscriptions;
         long sinceMillis;
@@ -49,7 +52,7 @@ public final class AbandonedQueues {
     private final QueueContext context;
     private final Loop loop;
 
-    /** A poll is scheduled exactly while this is not empty. */
+    /** The rings that have the setting. A poll is scheduled if and only if there are any. */
     private final Map<ExchangeRecord, RingWatch> rings = new LinkedHashMap<>();
 
     AbandonedQueues(QueueContext context, Loop loop) {
@@ -57,7 +60,10 @@ public final class AbandonedQueues {
         this.loop = loop;
     }
 
-    /** Finds the rings that a change has given the setting. On the catalog's loop. */
+    /**
+     * Starts to watch the rings that have got {@code x-retire-after} through this change. It runs on the catalog's
+     * loop.
+     */
     public void applied(Change change) {
         Stream<ExchangeRecord> affected;
         if (change instanceof Change.ExchangeDeclared declared) {
@@ -154,7 +160,10 @@ public final class AbandonedQueues {
             }
         }
 
-        /** Asks the queue that last had a consumer, and the next few others. */
+        /**
+         * Asks some queues of other nodes whether they have consumers: the one that last had a consumer, and the next
+         * few others.
+         */
         private void probe(@Nullable QueueRecord last) {
             List<QueueRecord> remote = members.stream()
                     .filter(queue -> !context.queues().runs(queue))
@@ -176,7 +185,10 @@ public final class AbandonedQueues {
             return absence != null && loop.nowMillis() - absence.sinceMillis >= exchange.retireAfterMillis();
         }
 
-        /** Queues that retire together move fewer keys. If the catalog refuses that, each is tried alone. */
+        /**
+         * Retires the queues in one command, which moves fewer keys than one command each. If the catalog refuses that,
+         * each is tried alone.
+         */
         private void retire(List<QueueRecord> queues) {
             long after = exchange.retireAfterMillis();
             queues.stream()

@@ -19,7 +19,7 @@ public final class Backpressure {
     private final Supplier<Congestion> forwarding;
     private final List<Credits> credits;
 
-    /** @param forwarding see {@link #forwarding} */
+    /** @param forwarding supplies the result of {@link #forwarding} */
     public Backpressure(List<Loop> loops, MemoryBudget memory, MessageStore store, Supplier<Congestion> forwarding) {
         this.forwarding = forwarding;
         this.memory = memory;
@@ -37,7 +37,7 @@ public final class Backpressure {
         return credits.get(loop.index());
     }
 
-    /** Flow control for one transfer on a loop. */
+    /** Creates the flow control for one shovel or other transfer of messages that runs on this loop. */
     public Pacing pacing(Loop loop) {
         return new Pacing(loop, credits(loop), alarmChanges(), this::alarmFor);
     }
@@ -46,7 +46,10 @@ public final class Backpressure {
         credits.forEach(ofLoop -> ofLoop.forget(queue));
     }
 
-    /** The state of this node's memory and store, or of a router's uplink. */
+    /**
+     * Why this node cannot take more messages, if it cannot: because of its memory, its store or, on a router, its link
+     * to the nodes.
+     */
     public Congestion congestion() {
         if (memory.isSpent()) {
             return Congestion.MEMORY;
@@ -69,8 +72,8 @@ public final class Backpressure {
     }
 
     /**
-     * Returns the alarm that forbids publishing to these queues, or empty, given this node's state. That state applies
-     * to local queues, and to a message without a queue.
+     * Returns the alarm that forbids publishing to these queues, or empty. This node's own state, {@code here}, counts
+     * only for local queues and for a message that has no queue.
      */
     public static String alarmFor(QueuePort[] queues, Congestion here) {
         for (QueuePort queue : queues) {

@@ -7,11 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Tells this node's queues that an ordered ring has taken keys from them, batching the changes into <i>rounds</i> with
- * pauses between them. Every bind takes keys from all queues of its ring. In a burst of binds, each queue then needs
- * only one barrier (its record of where a new epoch begins) and one catalog command for all changes since the last
- * round. A late barrier only lengthens a ring wait, and a publish by a newer route sets it at once. It runs on the
- * catalog's loop.
+ * Tells this node's queues that an ordered ring has taken keys from them. It batches these notices into <i>rounds</i>
+ * with pauses between them, because every bind takes keys from all queues of its ring.
+ *
+ * <p>A notified queue sets a <i>barrier</i>, which records the position at which its messages from before the change
+ * end, and later reports to the catalog that it has settled them. In a burst of binds, it needs only one barrier and
+ * one report for each round. A late notice only lengthens a ring wait, and a queue sets its barrier at once when a
+ * message arrives that was routed by the newer ring. This class runs on the catalog's loop.
  */
 final class BarrierRounds {
     /** The pause after a round lasts up to this long for each queue in that round. */
@@ -23,8 +25,8 @@ final class BarrierRounds {
     private static final long QUIET_PARTS = 16;
 
     /**
-     * The pause also ends once a queue has this many pending changes, which keeps it far from its limit of unfinished
-     * changes.
+     * The pause also ends once a queue has this many pending changes, which keeps it far below the limit of unfinished
+     * ring waits per queue.
      */
     private static final int MAX_CHANGES = 200;
 

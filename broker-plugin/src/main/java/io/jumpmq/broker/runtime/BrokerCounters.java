@@ -34,7 +34,7 @@ public final class BrokerCounters {
         return sockets.get(loop.index());
     }
 
-    /** Dead messages of all queues of a loop. */
+    /** Counts the messages that the queues of a loop have dead-lettered or dropped. */
     public DeathCounters deaths(Loop loop) {
         return deaths.get(loop.index());
     }
@@ -49,7 +49,10 @@ public final class BrokerCounters {
         return drops;
     }
 
-    /** How many acknowledgements of this node's clients wait for earlier publishes. */
+    /**
+     * How many consumer acknowledgements this node is holding back until the same client's earlier publishes have
+     * reached their queues.
+     */
     public LongAdder deferredSettlements() {
         return deferredSettlements;
     }

@@ -6,9 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Lists the nodes and routers whose claims to unsettled deliveries this node's leaders must wait for: all that have not
- * failed. The catalog records the failure of a cluster node. A router has failed when its lanes have closed. Any thread
- * may call it.
+ * Lists the nodes and routers that a queue's leader must wait for before it redelivers unsettled messages, because
+ * their consumers may still hold them. These are all that have not failed. The catalog records the failure of a cluster
+ * node; a router has failed when its lanes have closed. Any thread may call it.
  */
 public final class Claimants {
     /** How long a leader waits for a resumption before it requests one, and between its requests. */
@@ -17,9 +17,9 @@ public final class Claimants {
     private Claimants() {}
 
     /**
-     * Returns the given visitors and the started cluster nodes, except those that the catalog records as down. A
-     * cluster node's lanes are ignored, because they open some time after its start, and seem open after it has lost
-     * power.
+     * Returns the cluster nodes that have started, plus the {@code visitors} (the nodes and routers with open lanes to
+     * this node), minus the nodes that the catalog records as down. Lanes alone are no guide for a cluster node: they
+     * open some time after its start, and seem open after it has lost power.
      */
     public static Set<NodeId> of(Catalog catalog, Set<NodeId> visitors) {
         Set<NodeId> nodes = new HashSet<>(visitors);

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 
 /**
  * Times out the {@linkplain RingWait ring waits} for unreachable queues. While a queue of this node waits, the node
- * probes all queues of that virtual host that have lost keys, because a wait may be chained to any of them through
- * queues that are down or deleted. It runs on one event loop.
+ * probes every queue of that virtual host that has lost keys. It probes all of them because the awaited queue may be
+ * down or deleted while it is itself waiting for any of the others. It runs on one event loop.
  */
 public final class DrainProbes {
     private static final long POLL_MILLIS = 100;
@@ -25,7 +25,7 @@ public final class DrainProbes {
     private static final class Probe {
         long nextAt;
 
-        /** When the oldest request since the last answer was sent. */
+        /** When the oldest unanswered probe was sent. */
         long silentSince = NEVER;
     }
 

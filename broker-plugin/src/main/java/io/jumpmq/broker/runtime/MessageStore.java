@@ -101,8 +101,9 @@ public interface MessageStore {
     ReplicaLog open(long queue, Loop ownerLoop, LogListener listener);
 
     /**
-     * What the store found of a queue when it was opened; empty once the queue has been deleted. It reads messages if
-     * the settings require their priorities and the index lacks them, which for a priority queue means all messages.
+     * Returns the state of a queue that the store recovered at startup; empty once the queue has been deleted. If the
+     * settings require message priorities that the index lacks, this reads the messages, which for a priority queue
+     * means all of them.
      */
     LogListener.Recovered recovered(long queue, QueueSettings settings);
 
@@ -128,7 +129,10 @@ public interface MessageStore {
      */
     void clearLostData();
 
-    /** The progress of each replica when the store was opened, by its store id. Any thread may call it. */
+    /**
+     * How far each replica had replicated when the store was opened, by the id under which the store keeps it. Any
+     * thread may call it.
+     */
     Map<Long, Progress> progressAtStart();
 
     /**

@@ -21,11 +21,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Warns when any change of a ring moves paused keys away from this node's queues. A pause does not move with its key,
- * so the key's new queue delivers it. It runs on the catalog's loop.
+ * Logs a warning when a ring change moves a paused key (one that an elastic queue holds back for an operator) away from
+ * a queue of this node. The pause does not move with the key, so the key's new queue delivers its messages. It runs on
+ * the catalog's loop.
  */
 public final class PauseWarnings {
-    /** One check of the queues serves all changes of this period. */
+    /** The delay before a check, so that one check of the queues covers a burst of ring changes. */
     private static final long DELAY_MILLIS = 200;
 
     private record Ring(VirtualHost vhost, ExchangeRecord exchange, ConsistentHashRouter router) {}
@@ -117,7 +118,7 @@ public final class PauseWarnings {
         long epoch = ring.router.state().epoch();
         leader.keys().paused(loop, reply -> {
             if (reply instanceof QueueReply.Answered<List<byte[]>> paused) {
-                Map<RingKey, Boolean> answers = new LinkedHashMap<>(); // Keys without a hash share one answer.
+                Map<RingKey, Boolean> answers = new LinkedHashMap<>(); // All keys whose hash is unknown are equal here, so they are checked only once.
                 long count = paused.value().stream()
                         .map(key -> RingKey.of(ring.router, queue, entrances, key))
                         .filter(key -> answers.computeIfAbsent(key, mayHaveLeft::test))

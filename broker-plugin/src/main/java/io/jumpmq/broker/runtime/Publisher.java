@@ -35,15 +35,15 @@ public final class Publisher {
         /** Called for each message. Returns the receiver of its outcome, or null if it is not followed. */
         Publication.@Nullable Settlement watch();
 
-        /** The footprint of the messages that wait for a new route has changed by this much. */
+        /** Reports a change in the memory taken by messages that a fence holds back until their route is known. */
         default void held(long bytes) {}
     }
 
     private static final QueuePort[] NO_QUEUES = {};
 
     /**
-     * The {@link Publication#unconfirmed} of a message that is published without confirms, but whose answer a fence
-     * needs. It is high, so that write-behind may delay the message.
+     * The {@link Publication#unconfirmed} value for a message that is published without confirms, but whose outcome a
+     * fence must learn. It is high, so that write-behind may delay the message.
      */
     private static final int UNAWAITED = 1 << 16;
 
@@ -66,7 +66,10 @@ public final class Publisher {
     /** Null until a message needs a fence. */
     private @Nullable Fences fences;
 
-    /** The fences' form of the route in {@link #lastQueues}; null while this publisher has no fences. */
+    /**
+     * The route in {@link #lastQueues}, as the {@link Route} object that fences use; null while this publisher has no
+     * fences.
+     */
     private @Nullable Route lastRoute;
 
     public Publisher(
@@ -137,8 +140,8 @@ public final class Publisher {
 
     /**
      * Whether a transaction may use the route that it found at an earlier {@link Catalog#routingVersion}. It may not if
-     * a ring may have moved the message's key since, because the wait for the old queue may have ended. A router always
-     * routes again, since its catalog may have been behind.
+     * a ring could have moved the message's key since, because the key's new queue may already have stopped waiting for
+     * the old one. A router always routes again, since its catalog may have been behind.
      */
     public boolean mayKeepRoute(ExchangeRecord exchange, Message message, long routingVersion) {
         if (routes.mayLag()) {
@@ -255,8 +258,8 @@ public final class Publisher {
             int unconfirmed,
             Publication.Settlement settlement) {
         Publication.Settlement watched = watcher.watch();
-        // Disable write-behind for a watched message: it would wait for a consumer's acknowledgement, which may be
-        // waiting for this message.
+        // Disable write-behind if the Watcher follows this message. Write-behind waits for a consumer's
+        // acknowledgement, and that acknowledgement may itself be held back until this message is confirmed.
         send(message, sequenceNumber, watched == null ? unconfirmed : 0, new InFlight(queues, settlement, watched));
     }
 

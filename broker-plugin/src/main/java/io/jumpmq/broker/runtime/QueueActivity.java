@@ -6,8 +6,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A journal of the local queues that have worked, started or ended, so that periodic tasks can skip the idle ones. It
- * holds store ids, and has a fixed size: a reader that falls behind it visits all queues. Any thread.
+ * An in-memory journal of the local queues that have been active, started or stopped, so that periodic tasks can skip
+ * the idle ones. It holds the ids under which the store keeps the queues. Its size is fixed, so a reader that falls too
+ * far behind must visit all queues. Any thread may use it.
  */
 public final class QueueActivity {
     /** The entry of a queue that has none yet. */
@@ -51,10 +52,11 @@ public final class QueueActivity {
         private Reader() {}
 
         /**
-         * Returns the queues that were noted since the second-to-last read. So each is returned by two reads: a queue's
-         * loop publishes its values without a memory barrier, and the first visit may see older ones.
+         * Returns the queues that were noted since the second-to-last read. Each queue is thus returned by two reads,
+         * because its loop publishes its statistics without a memory barrier, and the first visit may see stale ones.
          *
-         * @param all supplies the result of the first two reads, and of those that have missed entries
+         * @param all supplies all queues, which are the result of the first two reads and of any read that has missed
+         *     entries
          */
         public Set<Long> read(Supplier<? extends Collection<Long>> all) {
             long[] noted;

@@ -18,12 +18,12 @@ public interface QueuePlacement {
     /** Passes the node's services. It is called once, before any queue is placed. */
     default void attach(QueueContext node) {}
 
-    /** Places a new queue, and returns the port that it keeps until it is deleted. */
+    /** Places a new queue, and returns the port through which this node reaches it until it is deleted. */
     default QueuePort place(QueueRecord queue, QueueRegistry here) {
         return here.run(queue);
     }
 
-    /** A queue has another leader, or other replicas. */
+    /** Called when a queue's leader or replicas have changed. */
     default void changed(QueueRecord queue, QueueRegistry here) {}
 
     /** A queue was deleted. */
@@ -34,7 +34,7 @@ public interface QueuePlacement {
     /** Drops the state that is kept for nodes that have left the cluster. */
     default void forgetDeparted() {}
 
-    /** The sizes of reads and windows in replication. Any thread may call it. */
+    /** The batch sizes and flow control windows of replication. Any thread may call it. */
     default TransferLimits limits() {
         return TransferLimits.DEFAULT;
     }
@@ -60,9 +60,10 @@ public interface QueuePlacement {
     }
 
     /**
-     * Asks a node's loops to resume with a queue's leader on this node, unless they have. Any thread.
+     * Asks another node's loops to register their consumers and deliveries again with a queue's leader on this node,
+     * unless they have done so. Any thread may call it.
      *
-     * @return false for a router without a lane, which cannot get the request and may never resume
+     * @return false for a router without a lane, which cannot get the request and may never register
      */
     default boolean requestResumption(NodeId node, QueueRecord queue) {
         return false;

@@ -47,7 +47,7 @@ public final class QueueRegistry {
     private final QueueActivity activity = new QueueActivity();
     private final QueueActivity.Reader unreviewed = activity.newReader();
 
-    /** The queues that get the next review even if they do no work until then. */
+    /** The queues that the next {@link #reviewConsumers} must visit even if they stay idle until then. */
     private List<Long> underReview = List.of();
 
     private volatile long newestQueue;
@@ -75,7 +75,7 @@ public final class QueueRegistry {
                 .toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
         this.rounds = new BarrierRounds(context);
-        // A dormant broker has only the catalog's loop, and no queue that could wait.
+        // The placeholder broker of a stopped node has only the catalog's loop, and no queue that could wait.
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.abandoned = new AbandonedQueues(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.pauses = new PauseWarnings(context);
@@ -87,12 +87,12 @@ public final class QueueRegistry {
     /** Returns the port of a new queue. */
     public QueuePort declared(QueueRecord queue) {
         QueuePort port = placement.place(queue, this);
-        // Set last, so a thread that sees the id finds the queue.
+        // Set this last, so that a thread that reads the new id also finds the queue.
         newestQueue = Math.max(newestQueue, queue.site().id());
         return port;
     }
 
-    /** A queue has another leader, or other replicas. */
+    /** Called when a queue's leader or replicas have changed. */
     public void changed(QueueRecord queue) {
         placement.changed(queue, this);
         newestQueue = Math.max(newestQueue, queue.site().id());
@@ -106,7 +106,10 @@ public final class QueueRegistry {
         }
     }
 
-    /** Schedules telling a local queue of a new epoch in which it only loses keys; see {@link BarrierRounds}. */
+    /**
+     * Schedules a notice to a local queue that has lost keys of an ordered ring and gained none; see {@link
+     * BarrierRounds}.
+     */
     public void lostKeys(QueueRecord queue) {
         if (runs(queue)) {
             rounds.add(queue);
@@ -187,13 +190,13 @@ public final class QueueRegistry {
         return local.get(id);
     }
 
-    /** The catalog's record of a queue that runs here; null if none has this store id. */
+    /** The catalog's record of the local queue whose messages the store keeps under this id; null if there is none. */
     public @Nullable QueueRecord localRecord(long storeId) {
         RunningQueue leader = local.get(storeId);
         return leader == null ? null : leader.record();
     }
 
-    /** The store ids of the queues that run here. */
+    /** The ids under which the store keeps the queues that run here. */
     public Set<Long> localIds() {
         return Collections.unmodifiableSet(local.keySet());
     }
@@ -306,8 +309,8 @@ public final class QueueRegistry {
     }
 
     /**
-     * Asks each queue for the position up to which it may have delivered, and returns the answers by store id. See
-     * {@link MessageQueue#noteSeen}.
+     * Asks each queue for the position up to which it may have delivered messages. The answers are keyed like {@link
+     * #localIds}. See {@link MessageQueue#noteSeen}.
      */
     public Map<Long, CompletableFuture<Long>> noteSeen() {
         Map<Long, CompletableFuture<Long>> seen = new HashMap<>();
@@ -335,7 +338,10 @@ public final class QueueRegistry {
         consumerExit = interrupts ? ConsumerExit.INTERRUPTED : ConsumerExit.LEFT;
     }
 
-    /** Why the consumers of a channel that closes now leave their queues. */
+    /**
+     * The reason that queues are given for the consumers of a channel that closes now. It decides whether auto-delete
+     * queues are deleted.
+     */
     public ConsumerExit consumerExit() {
         return consumerExit;
     }

@@ -49,10 +49,10 @@ public interface ReplicationStatus {
      * Counters since the node's start.
      *
      * @param leaderChanges how often this node began to lead a replicated queue that it did not lead before
-     * @param removals followers that its leaders had removed from an in-sync set
-     * @param healedRecords damaged messages that it fetched from another replica
+     * @param removals how often a leader on this node had a follower removed from the in-sync set
+     * @param healedRecords damaged messages that this node fetched from another replica
      * @param commits batches of records that became safe
-     * @param commitMicros the time that these took from the leader's write, summed
+     * @param commitMicros the total time from the leader's write of each batch until it was safe
      */
     record Totals(long leaderChanges, long removals, long healedRecords, long commits, long commitMicros) {}
 

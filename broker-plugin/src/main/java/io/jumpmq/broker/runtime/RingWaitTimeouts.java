@@ -18,11 +18,12 @@ import java.util.function.Consumer;
 
 /**
  * Measures the timeouts of {@linkplain RingWait ring waits}, and proposes the catalog commands that end them. Each
- * watcher of ring waits has its own instance, which runs on its loop.
+ * component that polls ring waits has its own instance, which runs on its loop.
  *
- * <p>Timeouts in a chain of waits do not add up. The first timeout ends only the waits for its own queue, so that the
- * healthy queues behind it can still keep order. Each of these gets a quarter of the timeout to settle its first
- * message, and a second timeout ends the rest of the chain.
+ * <p>Waits form a chain when an awaited queue is itself waiting for another, and their timeouts do not add up. The
+ * first timeout ends only the waits for the stuck queue, so that the healthy queues behind it can still keep order.
+ * Each of these gets a quarter of the timeout to settle its first message, and a second timeout ends the rest of the
+ * chain.
  */
 public final class RingWaitTimeouts {
     /**
@@ -34,7 +35,7 @@ public final class RingWaitTimeouts {
     public enum Obstacle {
         UNREACHABLE,
         STALLED,
-        /** It has settled nothing since its own gate opened. */
+        /** The queue was itself held back by a ring wait, and has settled nothing since that ended. */
         NOT_STARTED
     }
 
@@ -49,7 +50,9 @@ public final class RingWaitTimeouts {
         this.loop = loop;
     }
 
-    /** The milliseconds for which the watcher has polled while the catalog was within reach. */
+    /**
+     * The clock for timeouts, in milliseconds. It runs only while this instance is polled and the catalog is reachable.
+     */
     public long clock() {
         return clock;
     }

@@ -43,7 +43,10 @@ public interface RunningQueue extends QueueLeader {
 
     QueueRecord record();
 
-    /** See {@link QueueRegistry#reviewConsumers}. Returns whether it needs the next review even if it stays idle. */
+    /**
+     * See {@link QueueRegistry#reviewConsumers}. Returns whether the queue must be checked next time even if it stays
+     * idle.
+     */
     boolean reviewConsumers();
 
     /** Changes whenever a consumer subscribes. */

@@ -9,7 +9,7 @@ import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.transfer.Transfer;
 import java.util.function.Function;
 
-/** One end of a shovel, at one of its URIs. It belongs to its worker's loop. */
+/** A shovel's source or destination, opened with one of its URIs. Use it only on the loop of the shovel's worker. */
 public interface Endpoint {
     /** Creates endpoints. */
     interface Connector {
@@ -52,7 +52,7 @@ public interface Endpoint {
      */
     String cluster();
 
-    /** Whether a resource alarm blocks its target. */
+    /** Whether a resource alarm blocks publishing to this endpoint. */
     boolean hasAlarm();
 
     /** Creates the transfer's source. It is called at most once, on an open source endpoint. */

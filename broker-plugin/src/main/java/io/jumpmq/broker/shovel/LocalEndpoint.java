@@ -53,7 +53,10 @@ import org.jspecify.annotations.Nullable;
  * would have.
  */
 final class LocalEndpoint implements Endpoint {
-    /** The arguments of an exchange source's queue in a cluster, unless the shovel gives its own. */
+    /**
+     * In a cluster, the arguments of the queue that buffers the messages of a source exchange, unless the shovel gives
+     * its own.
+     */
     private static final FieldTable REPLICATED =
             FieldTable.of(Map.of("x-queue-type", "quorum")).with("x-delivery-limit", -1);
 
@@ -165,7 +168,10 @@ final class LocalEndpoint implements Endpoint {
         });
     }
 
-    /** Deletes an exchange source's queue if its declaration was committed after the shovel's deletion. Returns whether it did. */
+    /**
+     * Deletes the queue that buffers a source exchange's messages, if the shovel was deleted before the queue's
+     * declaration was committed. Returns whether it did.
+     */
     private boolean deleteIfOrphaned() {
         QueueRecord buffer = isExchangeSource() ? vhost.queue(Objects.requireNonNull(queueName)) : null;
         VirtualHost home = broker.catalog().vhost(request.shovel().vhost());
@@ -316,7 +322,7 @@ final class LocalEndpoint implements Endpoint {
     @Override
     public Transfer.Target target(boolean isCopy, Function<Delivery, Message> prepare) {
         Firehose firehose = new Firehose(broker, loop, vhost, request.shovel().toString(), 1, userName());
-        // This cluster checked the user_id of its own messages when they were published.
+        // The user_id of a message from this cluster was already checked when it was published.
         boolean checksUserId = request.settings().target().properties().userId() != null
                 || !request.settings().source().end().uris().stream().allMatch(ShovelUri::isLocal);
         return new ExchangeTarget(firehose, pacing, isCopy, delivery -> {

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * changes, so everything that was ever recorded can be read; different fields need a new tag.
  */
 public final class ChangeCodec {
-    /** Records from before nodes had identities store no home node. */
+    /** Records from before nodes had ids do not store the node on which an object was declared. */
     private static final Codec<Incarnation> NO_HOME = new Codec<>((out, home) -> {}, in -> Incarnation.UNKNOWN);
 
-    /** Those records store an exclusive queue's owner as a bare connection number; 0 means none. */
+    /** Records from before nodes had ids store an exclusive queue's owner as a bare connection number; 0 means none. */
     private static final Codec<@Nullable ConnectionId> OLD_OWNER = FieldCodecs.LONG.map(
             number -> number == 0 ? null : new ConnectionId(Incarnation.UNKNOWN, number),
             owner -> owner == null ? 0 : owner.number());
@@ -181,7 +181,7 @@ public final class ChangeCodec {
      */
     public static void require(Change change) {
         if (change instanceof Change.ReplicasChanged) {
-            return; // It is small, and its queue has passed this check. A failover creates thousands of these.
+            return; // The change is small, and its queue's name was checked on declaration. Skipping the check speeds up a failover, which creates thousands of these.
         }
         int bytes = encode(change).length;
         if (bytes > Change.MAX_BYTES) {

@@ -17,8 +17,8 @@ import java.util.List;
 
 /**
  * Keeps elastic queues and older nodes from being in the same cluster. An older node ignores {@code x-elastic} and
- * declares a plain queue, so all nodes must do the same while it is a member. It also cannot read the policy keys or
- * the members' weights.
+ * declares a plain queue, so all nodes must do the same while it is in the cluster. It also cannot read the policy keys
+ * of elastic queues, or the weights of their consumers.
  */
 public final class ElasticUpgrade {
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has elastic queues. */
@@ -39,7 +39,7 @@ public final class ElasticUpgrade {
     /**
      * Checks a command before it enters the cluster's log.
      *
-     * @throws AmqpException PRECONDITION_FAILED if it needs elastic queues, and a member does not have them
+     * @throws AmqpException PRECONDITION_FAILED if it needs elastic queues, and a node does not support them
      */
     public static void requireProposable(Command command, Catalog catalog) {
         if (namesType(command)) {
@@ -69,7 +69,7 @@ public final class ElasticUpgrade {
                         && ElasticType.NAME.equals(create.defaultQueueType()));
     }
 
-    /** Refuses the queue type elastic (406) while a member does not have it. */
+    /** Refuses the queue type elastic (406) while a node does not support it. */
     static void requireType(ClusterRecord cluster) {
         if (!cluster.allKnow(TYPE)) {
             throw new AmqpException(
@@ -95,8 +95,8 @@ public final class ElasticUpgrade {
     }
 
     /**
-     * Refuses an older node if elastic queues exist. A formerly standalone node may have them although its catalog
-     * version is still low.
+     * Refuses to admit an older node if elastic queues exist. The catalog version alone does not show that: a cluster
+     * founded from a standalone node may have them at a low version.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < VERSION && catalog.vhosts().stream().anyMatch(ElasticUpgrade::usesThem)) {

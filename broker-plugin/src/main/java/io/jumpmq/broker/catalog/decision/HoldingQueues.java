@@ -23,8 +23,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Decides about the quorum queues in which delayed exchanges keep their pending messages. Such a queue is created and
- * deleted with its exchange. It is replicated like any other queue, but clients, policies and limits do not see it.
+ * Computes the catalog changes for <i>holding queues</i>, the hidden quorum queues in which delayed exchanges keep
+ * their pending messages. Such a queue is created and deleted with its exchange. It is replicated like any other queue,
+ * but clients, policies and limits do not see it.
  */
 final class HoldingQueues {
 

@@ -145,8 +145,8 @@ final class NodeLifecycle {
     }
 
     /**
-     * If these changes enable replication, adds a replica set with one replica for each remaining quorum queue. The
-     * controller adds the other replicas later.
+     * If these changes enable replication, gives each remaining quorum queue a replica set with one replica. The
+     * queue's node requests the other replicas later.
      */
     private List<Change> withFirstReplicas(List<Change> changes, Predicate<QueueRecord> stays) {
         if (catalog.cluster().replicates() || !beginReplication(changes)) {

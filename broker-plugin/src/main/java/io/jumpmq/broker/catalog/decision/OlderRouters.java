@@ -13,8 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a router of release 0.2.0 can read of the catalog. Routers are not members, so the catalog version does not wait
- * for them. A node omits the newer records that routing does not need, and refuses to propose the others.
+ * Describes which catalog changes a router of release 0.2.0 can read. Routers are not cluster members, so an old router
+ * does not keep the catalog version from rising. A node therefore withholds newer changes that routing does not need,
+ * and refuses commands that would produce newer changes that it does need.
  */
 public final class OlderRouters {
     /** The highest tag in {@link ChangeCodec} that release 0.2.0 knows. */
@@ -56,7 +57,8 @@ public final class OlderRouters {
             return unsupportedIn(Decisions.decide(catalog, command))
                     .filter(feature -> unsupportedIn(catalog.snapshot()).isEmpty());
         } catch (AmqpException e) {
-            // If the command still fails when the cluster decides it, the error is reported then.
+            // The command is invalid anyway. If it still is when the cluster executes it, the client gets the error
+            // then.
             return Optional.empty();
         }
     }

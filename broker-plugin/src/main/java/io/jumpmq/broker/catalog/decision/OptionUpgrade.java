@@ -57,14 +57,14 @@ public final class OptionUpgrade {
     }
 
     /**
-     * Refuses an older node if the options are in use. A formerly standalone node may use them although its catalog
-     * version is still low.
+     * Refuses to admit an older node if the options are in use. The catalog version alone does not show that: a cluster
+     * founded from a standalone node may use them at a low version.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (catalog.vhosts().stream().anyMatch(vhost -> isUnreadable(vhost, command.catalogVersion()))) {
             throw AdmissionRefusal.unsupported(command, "policies or queue arguments");
         }
-        // An older member would decide this command differently.
+        // An older node would compute a different result for this command.
         if (command.catalogVersion() < AUTO_BALANCE
                 && catalog.cluster().allKnow(AUTO_BALANCE)
                 && catalog.vhosts().stream().anyMatch(OptionUpgrade::usesAuto)) {

@@ -22,7 +22,10 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The checks of {@linkplain RingOrdering ordered rings}. Each refuses with 406. */
+/**
+ * Validates the commands that concern {@linkplain RingOrdering ordered rings}. Each check fails with
+ * PRECONDITION_FAILED (406).
+ */
 public final class OrderingRules {
     private OrderingRules() {}
 
@@ -49,8 +52,8 @@ public final class OrderingRules {
     }
 
     /**
-     * Refuses an older node if ordered rings exist. A formerly standalone node may have them although its catalog
-     * version is still low.
+     * Refuses to admit an older node if ordered rings exist. The catalog version alone does not show that: a cluster
+     * founded from a standalone node may have them at a low version.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
         if (command.catalogVersion() < ClusterRecord.ORDERED_RINGS
@@ -85,7 +88,7 @@ public final class OrderingRules {
         }
         for (String key : RingSettings.KEYS) {
             String name = RingSettings.argument(key);
-            // An older member ignores x-retire-after, and must decide alike.
+            // An older node ignores x-retire-after, and all nodes must reach the same result.
             if (!arguments.has(name)
                     || (key.equals(RingSettings.RETIRE_AFTER) && !cluster.allKnow(RetirementRules.VERSION))) {
                 continue;
@@ -101,7 +104,10 @@ public final class OrderingRules {
         }
     }
 
-    /** Exchanges that were bound before a policy made the ring ordered may stay. */
+    /**
+     * Refuses to bind an exchange to an ordered ring. Exchanges that were bound before a policy made the ring ordered
+     * may stay.
+     */
     static void requireOnlyQueuesJoin(ExchangeRecord ring, RingChange<RingMember> change) {
         change.weights().forEach((member, weight) -> {
             if (weight.before() == 0 && !member.destination().isQueue()) {

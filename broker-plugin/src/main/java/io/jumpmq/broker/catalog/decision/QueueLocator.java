@@ -54,8 +54,9 @@ final class QueueLocator {
     }
 
     /**
-     * Chooses the leader and its followers, with nodes that are down last. A majority goes to available nodes, so that
-     * the queue works at once. For the other replicas the zone matters more, since the placement outlasts an outage.
+     * Chooses the nodes for a new queue's replicas, and returns the leader first and nodes that are down last. Until a
+     * majority is chosen, available nodes are preferred, so that the queue works at once. For the remaining replicas an
+     * even spread over zones matters more, since the placement outlasts an outage.
      */
     private List<NodeId> nodes(NodeId leader, Zones zones, int size) {
         Comparator<NodeId> byAvailability = catalog.cluster().availability().bestFirst();
@@ -76,7 +77,7 @@ final class QueueLocator {
         return chosen;
     }
 
-    /** All replicas are empty, so any of them may count as in sync. */
+    /** Creates a new queue's replica set. All replicas are empty, so any of them may count as in sync. */
     private ReplicaSet replicas(Change.QueueDeclared queue, EffectivePolicy policy, int size) {
         NodeAvailability availability = catalog.cluster().availability();
         NodeId leader = queue.home().node();

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides the moves of queues between nodes. */
+/** Computes the catalog changes for the moves of queues between nodes. */
 final class QueueMoves {
     private final Catalog catalog;
 

@@ -79,7 +79,7 @@ final class ReplicaDraft {
         return replicas / 2 + 1;
     }
 
-    // Requests of leaders, candidates and the controller.
+    // Requests from leaders, restarted replicas and the nodes' Controller.
 
     void grant(ReplicaRequest request) {
         NodeId node = request.node();
@@ -88,8 +88,8 @@ final class ReplicaDraft {
         }
         switch (request.kind()) {
             case ADD_IN_SYNC -> {
-                // Ignore a leader that is cut off. This same step would replace it, possibly by a replica that was
-                // never recorded as in sync.
+                // Ignore the request of a leader that is cut off. The same command would then replace that leader,
+                // possibly by this replica, before the catalog has ever recorded the replica as in sync.
                 if (has(node) && !inSync.contains(node) && reachesMinimum(leader.node())) {
                     addToSync(node);
                     dismissCandidates();
@@ -105,7 +105,7 @@ final class ReplicaDraft {
                     lead(node);
                     seen = request.seen();
                     if (preferred == null && !node.equals(successor)) {
-                        preferred = node; // Do not return to the old leader, whose disk is slow or full.
+                        preferred = node; // Do not return the leadership to the old leader, whose disk is slow or full.
                     }
                 }
             }
@@ -139,8 +139,9 @@ final class ReplicaDraft {
     }
 
     /**
-     * Drops the candidates if the minimum is in sync. Call it only for a leader's request, which proves that the
-     * in-sync replicas still run. Until then, a candidate may be needed to replace them.
+     * Clears the list of candidates if the minimum number of replicas is in sync. Call it only for a leader's request,
+     * which proves that the in-sync replicas still run. Without that proof, a candidate may yet be needed to replace
+     * them.
      */
     private void dismissCandidates() {
         if (inSync.size() >= minimum) {
@@ -338,7 +339,7 @@ final class ReplicaDraft {
         if (!inSync.contains(leader.node())) {
             best(node -> true).ifPresent(this::lead);
         }
-        replaceLostLeader(); // A lost leader's last request may commit after the report of its loss.
+        replaceLostLeader(); // A leader's last request may be committed after the report that its node is down.
         continueHandOver();
         updatePreferred();
         int wanted = isQuorum ? majority(staying()) : 1;
@@ -440,7 +441,7 @@ final class ReplicaDraft {
         return !inSync.contains(node) || inSync.size() > Math.min(minimum, majority(replicas.size() - 1));
     }
 
-    /** The number of replicas once the leaving one is dropped. */
+    /** The number of replicas without the one that is about to be removed. */
     private int staying() {
         return replicas.size() - (leaving == null ? 0 : 1);
     }

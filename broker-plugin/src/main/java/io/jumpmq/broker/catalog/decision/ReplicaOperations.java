@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Decides operators' commands about one queue's replicas: refuses each with its reason, or has a {@link ReplicaDraft} carry it out. */
+/**
+ * Checks operators' commands about one queue's replicas. It refuses an invalid command with the reason, and applies a
+ * valid one to a {@link ReplicaDraft}.
+ */
 final class ReplicaOperations {
     /** Once all members know this catalog version, a move keeps a queue's replicas spread over zones. */
     private static final int ZONED_MOVES = 6;

@@ -22,8 +22,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the replica changes of one command, for any number of queues. It counts the leaders and store ids that it has
- * assigned so far, so that the queues of a lost node spread over the others. It changes no state.
+ * Plans the replica changes of one command, for any number of queues. It counts the leaders that it has assigned so
+ * far, so that the queues of a lost node spread over the other nodes, and it allocates the ids under which new replicas
+ * store their messages. It changes no state.
  */
 final class ReplicaPlan {
     private final Catalog catalog;
@@ -39,7 +40,7 @@ final class ReplicaPlan {
         this(catalog, catalog.cluster().availability());
     }
 
-    /** Creates a plan that first changes which nodes are available. */
+    /** Creates a plan whose first change sets the nodes' availability, unless that is unchanged. */
     ReplicaPlan(Catalog catalog, NodeAvailability availability) {
         this.catalog = catalog;
         this.availability = availability;
@@ -107,7 +108,7 @@ final class ReplicaPlan {
         return this;
     }
 
-    // The methods from here on serve ReplicaDraft.
+    // The methods below are for ReplicaDraft.
 
     NodeAvailability availability() {
         return availability;

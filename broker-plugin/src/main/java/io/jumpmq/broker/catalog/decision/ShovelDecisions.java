@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Turns the commands about shovels into changes. The {@linkplain Shovel#buffers queue of an exchange source} is deleted in the
- * same step as its shovel, so it cannot be left behind by a node that is down.
+ * Turns the commands about shovels into changes. If a shovel's source is an exchange, its {@linkplain Shovel#buffers
+ * buffer queue} is deleted together with the shovel, so that the queue is not left behind when the shovel's node is
+ * down.
  */
 record ShovelDecisions(Catalog catalog) {
     List<Change> set(Shovel shovel) {

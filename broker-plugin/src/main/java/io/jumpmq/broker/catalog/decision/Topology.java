@@ -32,7 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Decides the commands about the exchanges, queues and bindings of a virtual host. It changes no state. */
+/** Turns the commands about the exchanges, queues and bindings of a virtual host into changes. It changes no state. */
 final class Topology {
     private static final String RESERVED = "amq.";
 
@@ -86,7 +86,8 @@ final class Topology {
         if (!types.delays(declare.type())) {
             return List.of(declared);
         }
-        // Declare the holding queue first, since publishers see each change at once.
+        // Declare a delayed exchange's holding queue before the exchange, since publishers see each change as soon as
+        // it is applied.
         List<Change> changes = new ArrayList<>(holding.declare(vhost, declare));
         changes.add(declared);
         return changes;

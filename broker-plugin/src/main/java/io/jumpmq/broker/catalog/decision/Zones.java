@@ -12,8 +12,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The zones of the nodes for one quorum queue: their values of its {@link PlacementTag}. Nodes without that tag may
- * all fail together, so they count as one zone. Without a placement tag, no node is preferred. Any thread.
+ * The availability zones over which one quorum queue's replicas are spread. A node's zone is its value for the queue's
+ * {@link PlacementTag}. Nodes without that tag may all fail together, so they count as one zone. If the queue has no
+ * placement tag, no node is preferred. Any thread may use it.
  */
 public final class Zones {
     private static final String UNTAGGED = "(untagged)";

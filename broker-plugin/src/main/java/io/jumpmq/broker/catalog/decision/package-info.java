@@ -1,4 +1,4 @@
-/** Turns a command into changes or an error. It only reads the catalog, and decides alike on every node. */
+/** Turns a command into changes or an error. It only reads the catalog, and gives the same result on every node. */
 @NullMarked
 package io.jumpmq.broker.catalog.decision;
 

@@ -19,7 +19,7 @@ final class AwaitArgument {
     enum Scope {
         /** This node. */
         SELF,
-        /** The other reachable nodes too, but only briefly: a node that is late does not fail the request. */
+        /** The other reachable nodes too, but with a short timeout. A node that misses it does not fail the request. */
         PROPAGATION,
         /** All reachable nodes: the request fails if one of them is late. */
         ALL

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the catalog on its own loop, and accepts commands from any other loop. Each command goes through the {@link
- * CatalogLog}, which calls back to have it decided and applied.
+ * CatalogLog}, which calls back to <i>decide</i> it (turn it into changes or an error) and to apply the changes.
  */
 public final class CatalogActor implements CatalogLog.Machine {
     /** The most characters of a command that a report shows. */
@@ -147,7 +147,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Executes commands at startup without recording them, because a snapshot follows. Call it on the catalog's loop.
+     * Executes commands at startup without writing them to the journal, because a snapshot is written next. Call it on
+     * the catalog's loop.
      *
      * @throws AmqpException if a command is refused
      */
@@ -182,9 +183,9 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Decides and applies a command; {@code answer} is then received on {@code from}.
+     * Executes a command. The answer is received on the loop {@code from}.
      *
-     * @param user empty: the broker itself
+     * @param user who asks; empty for the broker itself
      * @param awaited whether the answer waits until durable changes are on disk
      */
     public void submit(Loop from, Command command, String user, boolean awaited, Receiver<CatalogLog.Outcome> answer) {
@@ -282,8 +283,8 @@ public final class CatalogActor implements CatalogLog.Machine {
         while (count < asked.commands.size() && !AwaitArgument.isGiven(asked.commands.get(count))) {
             count++;
         }
-        // No-wait commands wait for propagation too, because any later answer on the connection tells the client that
-        // they are done.
+        // Commands with no-wait also wait for the other nodes, because the client takes any later reply on the
+        // connection as proof that they are done.
         Scope scope = isAwaitedByAll(asked.user, asked.awaited) ? Scope.ALL : Scope.PROPAGATION;
         if (count <= 1 || scope == Scope.ALL || olderRouter.get().isPresent()) {
             propose(asked.first(), scope);
@@ -316,7 +317,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         return new CatalogLog.Batch(placed, user, awaited, loop.wallMillis());
     }
 
-    /** Adds this node's default group size and leader placement to a declaration, so that all nodes decide it alike. */
+    /**
+     * Adds this node's default group size and leader placement to a declaration, so that all nodes use the same
+     * defaults for it.
+     */
     private Command withDefaults(Command.DeclareQueue queue) {
         Command.DeclareQueue sized = catalog.cluster().replicates() ? queue.withGroupSize(groupSize) : queue;
         return spreadsQueues ? sized.spread() : sized;
@@ -382,7 +386,9 @@ public final class CatalogActor implements CatalogLog.Machine {
         }
     }
 
-    /** This node has decided the request; a change may still have to reach the other nodes. */
+    /**
+     * Answers a request that has its result on this node, after waiting for the other nodes if its scope requires that.
+     */
     private void onAnsweredHere(Request request, Scope scope, CatalogLog.Outcome outcome) {
         switch (outcome.failure() == null ? scope : Scope.SELF) {
             case SELF -> request.tell(outcome);
@@ -394,9 +400,9 @@ public final class CatalogActor implements CatalogLog.Machine {
     }
 
     /**
-     * Wraps the callback for a proposal of this turn. The log may answer on any thread, and the wrapper holds the
-     * answer until the other loops have been sent the change's effects. A client that reads the answer therefore finds
-     * the effect on every loop.
+     * Wraps the callback of a proposal that is made in the current turn. The log may answer on any thread. The wrapper
+     * delays the answer until the catalog's loop has notified the other loops of the change, so a client that has the
+     * answer finds the change in effect on every loop.
      */
     private <T> Consumer<T> afterApplying(Consumer<T> then) {
         AtomicReference<Runnable> answer = new AtomicReference<>();

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders all changes to the catalog. Callers propose commands; the log has the catalog decide them in order, and
- * records each result before it is applied. A single node keeps a journal; in a cluster, the nodes agree on the order
- * and each computes the results.
+ * Orders all changes to the catalog. Callers propose commands. The log has the catalog <i>decide</i> each in order,
+ * which turns it into changes or an error, and records the changes before they are applied. A single node keeps a
+ * journal; in a cluster, the nodes agree on the order and each computes the changes.
  */
 public interface CatalogLog {
-    /** The most bytes that one decision may add. */
+    /** The maximum encoded size of all changes that result from one batch of commands. */
     long MAX_DECISION_BYTES = 64 << 20;
 
     /**
@@ -38,11 +38,11 @@ public interface CatalogLog {
     }
 
     /**
-     * The result of deciding a batch.
+     * The changes that result from a batch of commands.
      *
      * @param changes the changes in order
-     * @param noted the same changes with entries for ring histories, which are omitted if the disk has no space for
-     *     them
+     * @param noted the same changes plus entries for the rings' histories, which are omitted if the disk has no space
+     *     for them
      * @param durable whether the answer must wait until the changes are flushed
      */
     record Decision(List<Change> changes, List<Change> noted, boolean durable) {
@@ -113,7 +113,7 @@ public interface CatalogLog {
                             "the disk is full: nothing can be added until space is freed; deletions are still allowed"));
         }
 
-        /** The decision exceeds the size limit. */
+        /** The batch's changes exceed {@link #MAX_DECISION_BYTES}. */
         record TooLarge(long bytes, long limit) implements Outcome {}
 
         /** Too few nodes are reachable to commit the batch. */
@@ -188,10 +188,11 @@ public interface CatalogLog {
     }
 
     /**
-     * Runs {@code then} once the turn that applied an answered proposal has ended, on a thread that may call {@link #awaitOthers} and
-     * {@link #awaitPropagation}. Any thread, after the turn that proposed it.
+     * Runs {@code then} after the catalog's loop has finished the turn in which it applied a proposal. It runs on a
+     * thread that may call {@link #awaitOthers} and {@link #awaitPropagation}. Any thread may call this, once the
+     * proposal is answered and the turn that proposed it has ended.
      *
-     * @param loop the catalog's
+     * @param loop the catalog's loop
      */
     default void afterApplying(Loop loop, Runnable then) {
         loop.submit(loop::atTurnEnd, then);

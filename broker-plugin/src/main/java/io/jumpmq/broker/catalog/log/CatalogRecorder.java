@@ -10,7 +10,8 @@ import java.io.IOException;
  */
 public interface CatalogRecorder {
     /**
-     * Writes a decision atomically and applies it. Its history entries are included if the disk has space for them.
+     * Writes the changes of one batch of commands atomically, and applies them. The entries for ring histories are
+     * included if the disk has space for them.
      *
      * @param decision it must have changes, and not be {@linkplain CatalogLog.Decision#tooLarge too large}
      * @return false if the disk is full, in which case nothing has changed. Removals are always recorded
@@ -18,8 +19,8 @@ public interface CatalogRecorder {
     boolean record(CatalogLog.Decision decision, CatalogLog.Machine catalog) throws IOException;
 
     /**
-     * Runs an action, on any thread, once all records so far are flushed; never, if the disk fails first. Other records
-     * are flushed together with the first later one that a caller waits for.
+     * Runs an action, on any thread, once all records so far are flushed; never, if the disk fails first. A record that
+     * no caller waits for is flushed together with the next one that a caller does wait for.
      */
     void whenFlushed(Runnable action);
 

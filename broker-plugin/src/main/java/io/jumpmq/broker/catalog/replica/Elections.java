@@ -6,8 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The latest elections in the cluster's log. They identify its history, also where snapshots have replaced the entries. Terms cannot do
- * that: a majority that has forgotten a term uses its number again.
+ * The latest elections of the catalog's leader. Nodes compare them to check that their logs have the same history, even
+ * where snapshots have replaced the entries. Raft terms are not enough for that, because a majority that has lost its
+ * record of a term uses the same number again.
  *
  * @param latest oldest first
  */

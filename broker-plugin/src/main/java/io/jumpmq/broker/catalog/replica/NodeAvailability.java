@@ -6,11 +6,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The cluster's agreed view of which nodes can take leaders and replicas. Catalog decisions read it, so all nodes
- * choose alike. It only guides those choices: no message is lost if it is wrong.
+ * The cluster's agreed view of which nodes can take leaders and replicas. It is part of the catalog, so all nodes make
+ * the same choices from it. It only guides those choices: no message is lost if it is wrong.
  *
- * @param version rises with each change, so that a report from a deposed controller can be told from a current one
- * @param down the nodes that the controller cannot reach
+ * @param version rises with each change, so that a late report from a former catalog leader can be told from a current
+ *     one
+ * @param down the nodes that the catalog leader cannot reach
  * @param cuts the pairs of other nodes that cannot reach each other
  * @param drained the nodes that are in maintenance or about to stop
  */

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The settings of one member that all members need in order to place replicas alike.
+ * The settings of one node that all nodes need in order to choose the same placement for replicas.
  *
  * @param values its {@code node_tags}, as texts in the order of their names
  * @param placementTag its {@code quorum_queue.member_placement_tag}; empty if that is not set
@@ -17,8 +17,8 @@ public record NodeTags(FieldTable values, String placementTag) {
     private static final int MAX_TAGS = 64;
 
     /**
-     * Reads the tags from settings. A tag with an empty value is omitted, since templates produce those for a missing
-     * label.
+     * Reads the tags from settings. A tag with an empty value is omitted, since configuration templates produce those
+     * for a missing label.
      *
      * @throws IllegalArgumentException if the tags are too many or too long
      */

@@ -47,7 +47,10 @@ public record ReplicaSet(
     /** The number of replicas of a quorum queue, unless an argument or a setting gives another. */
     public static final int DEFAULT_SIZE = 3;
 
-    /** Above every position that was assigned before epochs existed. */
+    /**
+     * The base of the position ranges of the leader epochs. It is above every position that releases without leader
+     * epochs assigned.
+     */
     private static final long BASE_POSITION = 1L << 62;
 
     private static final long POSITIONS_PER_EPOCH = 1L << 36;
