@@ -23,7 +23,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which threads a declaration wakes on a standalone node, and when its answer leaves. The test steps through the loops. */
+/**
+ * Checks which threads a declaration wakes on a standalone node, and when its answer is sent. The test runs each loop's
+ * tasks by hand.
+ */
 class DeclarationPathTest implements CatalogRecorder {
     private final SteppedThread clientThread = new SteppedThread();
     private final SteppedThread catalogThread = new SteppedThread();

@@ -22,7 +22,10 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A stored change that cannot be applied fails the start, with an error that gives its number and its name. */
+/**
+ * A node fails to start if a stored catalog change cannot be applied, and the error gives that change's number and
+ * name.
+ */
 class RecoveryTest {
     private static final LoopThread NO_THREAD = new LoopThread() {
         @Override

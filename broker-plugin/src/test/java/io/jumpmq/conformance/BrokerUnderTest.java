@@ -169,8 +169,8 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Declares a queue that is deleted with the first connection. In a cluster, another node than that connection's
-     * leads it.
+     * Declares a queue that is deleted with the test's first connection. In a cluster, it is led by a node other than
+     * that connection's.
      */
     String queue() throws IOException {
         return queue(Map.of());
@@ -208,7 +208,8 @@ final class BrokerUnderTest implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Declares a queue that every connection may use. In a cluster, another node than the first connection's leads it.
+     * Declares a queue that every connection may use. In a cluster, it is led by a node other than that of the test's
+     * first connection.
      */
     String sharedQueue(Map<String, Object> arguments) throws IOException {
         return (TestedBroker.isCluster() ? elsewhere() : channel())

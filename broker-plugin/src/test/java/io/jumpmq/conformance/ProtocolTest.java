@@ -41,7 +41,7 @@ class ProtocolTest {
 
     @ParameterizedTest
     @CsvSource({"0, 0, 8, 0", "9, 9, 9, 9", "1, 1, 0, 10", "1, 1, 8, 0", "1, 1, 9, 1"})
-    void anotherVersionIsAnsweredWithTheRightHeader(int a, int b, int c, int d) throws Exception {
+    void anUnsupportedAmqpVersionIsAnsweredWithTheSupportedProtocolHeader(int a, int b, int c, int d) throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(a, b, c, d);
             assertThat(raw.readToEnd()).isEqualTo(expected(OUR_HEADER, AMQP_10_SASL_HEADER));
@@ -118,7 +118,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aWrongPasswordIsReportedToAClientWithThatCapability() throws Exception {
+    void aWrongPasswordIsReportedToAClientWithTheAuthenticationFailureCloseCapability() throws Exception {
         try (RawAmqp raw = RawAmqp.connect()) {
             raw.sendHeader(0, 0, 9, 1);
             raw.expect(CONNECTION_START);
@@ -165,7 +165,7 @@ class ProtocolTest {
     }
 
     @Test
-    void limitsBeyondTheProposalEndTheConnection() throws Exception {
+    void tuneOkLimitsAboveTheServersProposalEndTheConnection() throws Exception {
         expectEnds(tuned(2047, 4_095), tuned(2047, 131_073), tuned(2047, 0), tuned(2048, 131_072), tuned(0, 131_072));
     }
 
@@ -216,7 +216,7 @@ class ProtocolTest {
     }
 
     @Test
-    void openTwiceIsRefused() throws Exception {
+    void aSecondConnectionOpenIsRefused() throws Exception {
         try (RawAmqp raw = RawAmqp.open()) {
             raw.sendOpen("/");
             assertThat(raw.connectionClose())
@@ -489,7 +489,7 @@ class ProtocolTest {
     }
 
     @Test
-    void aTableOfUnknownTypesIsRefused() throws Exception {
+    void aTableWithAnUnknownFieldTypeIsRefused() throws Exception {
         try (RawAmqp raw = RawAmqp.openChannel()) {
             Octets table = new Octets().shortText("x").u8('?').u8(1);
             raw.send(1, QUEUE_DECLARE, a -> a.u16(0).shortText("").u8(4).table(table));

@@ -44,7 +44,7 @@ class TransactionTest {
     }
 
     @Test
-    void aMessageIsRoutedWhenItIsPublished() throws Exception {
+    void aMessageIsRoutedAtThePublishAndNotAtTheCommit() throws Exception {
         String exchange = broker.exchange("fanout");
         String queue = broker.bound(exchange, "");
         Channel channel = transactional();

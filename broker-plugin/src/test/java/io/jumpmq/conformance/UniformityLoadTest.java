@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class UniformityLoadTest {
     @Test
-    void loadReplacesExistingWeights() throws Exception {
+    void theUniformityCommandWithLoadReplacesExistingWeights() throws Exception {
         String uri = BrokerUnderTest.uri();
         try (Connection connection = BrokerUnderTest.factory().newConnection()) {
             Channel channel = connection.createChannel();

@@ -26,8 +26,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A queue whose port stays the same across leader transfers. It acts as the origin of one client, and changes its
- * leader only while the node is idle.
+ * Simulates leader transfers of a queue, and hides them from one client: the queue's port stays the same, and the
+ * client's consumers and deliveries are registered with each new leader. The leader changes only while the node is
+ * idle.
  */
 final class HandedOverQueue extends SuccessiveLeaders {
     /** A consumer, which passes on all that it receives except its cancellation by a leader that resigns. */
@@ -69,7 +70,10 @@ final class HandedOverQueue extends SuccessiveLeaders {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    /** Calls the current leader, with its numbers for consumers and attempts. */
+    /**
+     * Forwards a call to the current leader, and translates the client's consumer numbers and deliveries into that
+     * leader's.
+     */
     @SuppressWarnings("unchecked")
     private Object forward(Object proxy, Method method, Object[] arguments) throws ReflectiveOperationException {
         switch (method.getName()) {
@@ -129,8 +133,8 @@ final class HandedOverQueue extends SuccessiveLeaders {
     }
 
     /**
-     * Starts a new leader, and resumes with it. Returns the number of unsettled deliveries, all of which the leader
-     * must accept.
+     * Starts a new leader, and registers the consumers and deliveries with it. Returns the number of unsettled
+     * deliveries, all of which the leader must accept.
      */
     int handOver(SimulatedNode node, Loop from, long epoch) {
         List<Attached> attached = List.copyOf(consumers.values());

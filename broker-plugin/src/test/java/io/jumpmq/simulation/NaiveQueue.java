@@ -33,7 +33,10 @@ final class NaiveQueue {
         /** Whether it survived a crash, so that the broker cannot know whether it was delivered. */
         boolean recovered;
 
-        /** Whether it is a <i>suspect</i>: a worker died while holding it, and no consumer has settled it since. */
+        /**
+         * Whether it is a <i>suspect</i>: a consumer's channel closed while it held the message, as if the message had
+         * crashed it, and no consumer has settled it since.
+         */
         boolean isSuspect;
 
         private boolean requeued;
@@ -60,8 +63,9 @@ final class NaiveQueue {
 
     /**
      * Thrown where the model cannot predict the broker. That is so when a quorum queue is over its length limit while
-     * the oldest message of one priority has expired: the rules do not say which is dropped first. It is also so for
-     * some {@linkplain #complicatesDeath deaths of a worker}, which {@code ElasticStory} covers.
+     * the oldest message of one priority has expired: the rules do not say which is dropped first. It is also so in
+     * some cases in which {@linkplain #complicatesDeath a consumer dies with unsettled messages}, which {@code
+     * ElasticStory} covers.
      */
     static final class UnspecifiedException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -96,7 +100,7 @@ final class NaiveQueue {
     private long nowMillis;
 
     /**
-     * How many messages have left a quorum queue's backlog for the first time since the start. It decides which
+     * How many messages a quorum queue has handed out for the first time since its leader started. It decides which
      * priority goes next.
      */
     private int turns;
@@ -199,9 +203,9 @@ final class NaiveQueue {
     }
 
     /**
-     * Whether the model cannot predict what happens if a worker dies with this and other deliveries. That is so for a
-     * message that is already a suspect or has failed before, and for a cancelled consumer's, because the broker
-     * requeues those separately.
+     * Whether the model cannot predict what happens if a consumer dies while it holds this message and others. That is
+     * so for a message that is already a {@linkplain Message#isSuspect suspect} or has failed before, and for a
+     * cancelled consumer's message, because the broker requeues those separately.
      */
     boolean complicatesDeath(Message message) {
         return message.isSuspect || message.failures > 0 || isCancelled(message);
@@ -210,7 +214,7 @@ final class NaiveQueue {
     /**
      * Removes a consumer and requeues its messages in one step.
      *
-     * @param accused those of the messages that count as the deliveries of a worker that has died
+     * @param accused those of the messages that the broker treats as possible causes of the consumer's death
      */
     void closeChannel(@Nullable Consumer consumer, List<Message> held, List<Message> accused) {
         if (rules.hasRetry() && accused.size() > 1 && accused.stream().anyMatch(this::complicatesDeath)) {
@@ -253,8 +257,8 @@ final class NaiveQueue {
         unacknowledged.clear();
         ready.removeIf(message -> !message.persistent && !rules.quorum());
         deadLetters.removeIf(letter -> !letter.message.persistent);
-        // The log shows that a high-priority message was delivered only by its failure count. Without one, all older
-        // messages are flagged as redelivered too.
+        // After a restart, only a failure count shows that a high-priority message was delivered. If one was delivered
+        // without failing, the broker flags older messages as redelivered too.
         boolean marksTooMany = rules.quorum()
                 && ready.stream().anyMatch(message -> rank(message) == 1 && message.delivered && message.failures == 0);
         for (Message message : ready) {

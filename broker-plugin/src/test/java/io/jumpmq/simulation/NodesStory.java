@@ -272,7 +272,7 @@ final class NodesStory extends Story {
                 }
                 case 4 -> {
                     Map.Entry<Long, String> first = held.pollFirstEntry();
-                    if (first != null) { // The queue's node may have died and restarted meanwhile.
+                    if (first != null) { // The ack may be lost, if the queue's node has restarted meanwhile.
                         ledger.acknowledged(first.getValue());
                         peer.send(FETCHING, new Method.BasicAck(first.getKey(), false));
                     }

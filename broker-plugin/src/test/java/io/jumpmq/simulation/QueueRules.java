@@ -12,7 +12,8 @@ import java.util.SplittableRandom;
  * The arguments of the queue in a {@link QueueStory}. A limit that is not set is {@link #UNLIMITED}.
  *
  * @param deadLetters the dead-letter strategy, or {@code none} for a queue without a dead-letter exchange
- * @param hasRetry whether it has delayed retry. That is of the type {@code returned}, so that failures have no delay
+ * @param hasRetry whether it has delayed retry. The retry type is {@code returned}, so failed deliveries are retried
+ *     without a delay
  */
 record QueueRules(
         boolean quorum,

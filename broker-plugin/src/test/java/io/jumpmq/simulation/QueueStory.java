@@ -98,7 +98,7 @@ final class QueueStory extends Story {
     private SimulatedClient client;
     private ConfirmLedger.Account account;
 
-    @SuppressWarnings("NullAway.Init") // The story begins by starting a node.
+    @SuppressWarnings("NullAway.Init") // run() starts the node, which sets the fields.
     QueueStory(long seed) {
         super(seed);
         rules = QueueRules.draw(random, seed % 3 == 0);
@@ -189,7 +189,7 @@ final class QueueStory extends Story {
                 null,
                 null);
         if (rules.atLeastOnce()) {
-            releaseDeadLetters(); // Dead messages count towards the length limit.
+            releaseDeadLetters(); // Dead letters that still wait in the queue count towards its length limit.
         }
         String name = account.publish(QUEUE);
         boolean hadAlarm = !node.broker().backpressure().alarms().isEmpty();
@@ -199,7 +199,8 @@ final class QueueStory extends Story {
             counts.add("blocked publishes");
             withAmpleMemory(this::rest);
         }
-        if (handsOver && hadAlarm) { // A node of a cluster reads the message, and parks it until its next check.
+        // A cluster node reads the message during an alarm, and holds it until it checks the alarm again.
+        if (handsOver && hadAlarm) {
             withAmpleMemory(() -> {
                 clientLoop.run(client::mustWait);
                 rest();
@@ -322,7 +323,9 @@ final class QueueStory extends Story {
         closed(worker, accused);
     }
 
-    /** The deliveries that count as possible failures if the worker closes its channel now. */
+    /**
+     * The deliveries that the broker would treat as possible causes of a crash if the worker closed its channel now.
+     */
     private List<Message> accused(Worker worker) {
         return worker.held.values().stream()
                 .filter(message -> !rules.hasRetry() || !model.isCancelled(message))
@@ -423,7 +426,8 @@ final class QueueStory extends Story {
             workers.forEach(this::reopen);
         }
         if (crash || rules.quorum()) {
-            // A crash may undo a dead-lettering, and a quorum queue keeps transient messages that its target would not.
+            // Let waiting dead letters leave first. A crash may undo a dead-lettering, and a quorum queue keeps
+            // transient messages over a restart, which the dead-letter queue would not.
             releaseDeadLetters();
         }
         counts.add("dead letters that wait across a restart", waitingDeadLetters());
@@ -557,7 +561,8 @@ final class QueueStory extends Story {
     // The comparison.
 
     private void compare() {
-        // Paged-out messages do not expire behind stuck dead letters.
+        // While dead letters are stuck without a route, the broker does not expire paged-out messages, although the
+        // model does.
         if (waitingDeadLetters() < 0 && !hasDeadLetterRoute) {
             assertThat(figures().ready() + waitingDeadLetters())
                     .as("ready, without the expired")

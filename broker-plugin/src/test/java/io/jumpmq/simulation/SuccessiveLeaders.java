@@ -29,7 +29,10 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     /** The other nodes that a new leader waits for. */
     public final Set<NodeId> connected = new HashSet<>();
 
-    /** Whether those nodes support the request for a resumption. The next field lists the nodes that were sent one. */
+    /**
+     * Whether those nodes understand a leader's request to register their consumers again. The next field lists the
+     * nodes that were sent one.
+     */
     public boolean takesRequests;
 
     public final List<NodeId> requested = new ArrayList<>();
@@ -118,8 +121,8 @@ public class SuccessiveLeaders implements QueuePlacement, LogListener {
     }
 
     /**
-     * Replaces the leader, by a transfer if it is planned and otherwise by a failover. The successor waits for
-     * resumptions.
+     * Replaces the leader, by a leader transfer if {@code isPlanned} and otherwise by a failover. The new leader waits
+     * for the origins to register their consumers again.
      */
     public void replace(SimulatedNode node, boolean isPlanned, long epoch, long restartEpoch) {
         long[] seen = {Long.MAX_VALUE};

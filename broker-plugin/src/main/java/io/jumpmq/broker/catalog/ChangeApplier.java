@@ -244,7 +244,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean ringNoted(Change.RingNoted noted) {
         VirtualHost vhost = vhost(noted.vhost(), noted);
         Rings.note(vhost, noted);
-        if (noted.before().length == 0) { // An entry that carries its own earlier ring state comes from a snapshot, and no ring change follows it.
+        // An entry that carries its own earlier ring state comes from a snapshot, and no ring change follows it.
+        if (noted.before().length == 0) {
             observer.ringChanging(vhost, vhost.requireExchange(noted.exchange()));
         }
         return false;

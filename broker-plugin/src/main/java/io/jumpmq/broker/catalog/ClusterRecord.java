@@ -275,7 +275,7 @@ public final class ClusterRecord {
 
     /**
      * Checks that all members can read a command and carry it out. A queue move is refused until replication is
-     * enabled. A move that an older node proposes does not pass this check, and still follows that release's rules.
+     * enabled. A move that an older node proposes is not checked here, and still follows that release's rules.
      *
      * @throws AmqpException PRECONDITION_FAILED if the command needs a feature that is not enabled yet
      */

@@ -29,7 +29,7 @@ public final class ElasticArguments {
     private static final String HEADER = "x-hash-header";
     private static final String PROPERTY = "x-hash-property";
 
-    /** All arguments that this class reads. A test must describe the effect of each. */
+    /** All arguments that this class reads. {@code EffectsTest} requires a test of the effect of each. */
     static final List<String> NAMES =
             List.of(ELASTIC, BUCKETS, HEADER, PROPERTY, "x-" + BUCKET_PREFETCH, "x-" + MEMBER_GRACE, "x-" + MEMBER_TTL);
 

@@ -37,7 +37,8 @@ public final class ElasticType {
         return switch (option) {
             case BALANCE -> Balance.AUTO.text();
             case DEDUPLICATION_WINDOW -> WINDOW_MILLIS;
-            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER; // The default is not the message id, because applications often reuse that.
+            // The default is not the message id, because applications often reuse that.
+            case DEDUPLICATION_HEADER -> IdSource.DEFAULT_HEADER;
             case RETRY_TYPE -> "all";
             case RETRY_MIN -> FIRST_DELAY_MILLIS;
             case RETRY_MULTIPLIER -> DELAY_MULTIPLIER;

@@ -168,7 +168,7 @@ public record Policy(
             "federation-upstream",
             "federation-upstream-set");
 
-    /** The keys that have an effect. A test must describe the effect of each. */
+    /** The keys that have an effect. {@code EffectsTest} requires a test of the effect of each. */
     static Set<String> keys() {
         return KEYS;
     }

@@ -23,8 +23,8 @@ public final class QueueArguments {
     public static final String DELIVERY_LIMIT = "x-delivery-limit";
 
     /**
-     * All arguments that this class reads. A redeclaration must repeat them, except for the consumer timeout. A test
-     * must describe the effect of each.
+     * All arguments that this class reads. A redeclaration must repeat them, except for the consumer timeout. {@code
+     * EffectsTest} requires a test of the effect of each.
      */
     public static final List<String> NAMES = List.of(
             TYPE,

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConsistentHashExchange implements ExchangeType {
     public static final String NAME = "x-consistent-hash";
 
-    /** All arguments that this type reads. A test must describe the effect of each. */
+    /** All arguments that this type reads. {@code EffectsTest} requires a test of the effect of each. */
     public static final List<String> ARGUMENTS =
             List.of("hash-header", "x-hash-on", "hash-property", "hash-algorithm", "x-algorithm");
 

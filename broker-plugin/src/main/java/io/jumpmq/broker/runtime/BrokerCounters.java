@@ -50,8 +50,7 @@ public final class BrokerCounters {
     }
 
     /**
-     * How many consumer acknowledgements this node is holding back until the same client's earlier publishes have
-     * reached their queues.
+     * How many consumer acknowledgements this node is holding back until the same client's earlier publishes are safe.
      */
     public LongAdder deferredSettlements() {
         return deferredSettlements;

@@ -118,7 +118,8 @@ public final class PauseWarnings {
         long epoch = ring.router.state().epoch();
         leader.keys().paused(loop, reply -> {
             if (reply instanceof QueueReply.Answered<List<byte[]>> paused) {
-                Map<RingKey, Boolean> answers = new LinkedHashMap<>(); // All keys whose hash is unknown are equal here, so they are checked only once.
+                // All keys whose hash is unknown are equal here, so they are checked only once.
+                Map<RingKey, Boolean> answers = new LinkedHashMap<>();
                 long count = paused.value().stream()
                         .map(key -> RingKey.of(ring.router, queue, entrances, key))
                         .filter(key -> answers.computeIfAbsent(key, mayHaveLeft::test))

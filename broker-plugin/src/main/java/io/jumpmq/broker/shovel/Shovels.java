@@ -27,12 +27,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a {@link Worker} for each shovel that this node is responsible for. Every node computes the same choice from the
- * catalog, by rendezvous hashing over the nodes that are up and not drained. Its state belongs to the catalog's loop, and
- * any thread may call its public methods.
+ * Keeps a {@link Worker} for each shovel that this node is responsible for. Every node computes the same assignment of
+ * shovels to nodes from the catalog, by rendezvous hashing over the nodes that are up and not drained. Its state
+ * belongs to the catalog's loop, and any thread may call its public methods.
  */
 public final class Shovels implements ShovelWorkers {
-    /** A node that takes a shovel over waits until the previous worker should have returned its messages. */
+    /**
+     * How long a node waits before it starts a shovel that it takes over, so that the previous worker can requeue its
+     * messages first.
+     */
     private static final long TAKEOVER_MILLIS = Worker.STOP_MILLIS + 1_000;
 
     private static final long QUORUM_CHECK_MILLIS = 250;
@@ -64,7 +67,7 @@ public final class Shovels implements ShovelWorkers {
 
     /**
      * The shovels whose workers were told to stop. Each worker stays in {@link #workers} until it has stopped, so that
-     * no successor overtakes it.
+     * no new worker for the same shovel starts before that.
      */
     private final Set<Key> stopping = new HashSet<>();
 

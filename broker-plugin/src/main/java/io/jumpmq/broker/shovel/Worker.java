@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 final class Worker implements Transfer.Listener {
-    /** How long an ending transfer waits for its confirms. The messages that have none by then are sent again later. */
+    /**
+     * How long a stopping transfer waits for outstanding confirms. Messages that are still unconfirmed then are sent
+     * again later.
+     */
     static final long STOP_MILLIS = 2_000;
 
     private static final long MIN_RETRY_MILLIS = 10;
@@ -141,7 +144,8 @@ final class Worker implements Transfer.Listener {
 
     private void opened(Side side, long backlog) {
         if (side.isSource && settings.source().deletesAfterQueueLength()) {
-            // After a reconnect, messages may still be returning to the queue, or some may have to be sent twice.
+            // Raise the goal if necessary: after a reconnect, messages may still be returning to the queue, or some may
+            // have to be sent twice.
             goal = Math.max(goal == Transfer.UNLIMITED ? 0 : goal, forwarded() + backlog);
         }
         if (!source.isOpen) {
@@ -168,7 +172,8 @@ final class Worker implements Transfer.Listener {
         boolean isCopy = !origin.isEmpty() && origin.equals(target.endpoint().cluster());
         outlet.attach(target.endpoint().target(isCopy, rewriter), to);
         if (to.held() == 0) {
-            problem = ""; // With held messages, the problem stays until they are answered.
+            // If the transfer holds messages, the problem is cleared only once the destination has answered them.
+            problem = "";
         }
         changed();
     }
@@ -205,7 +210,8 @@ final class Worker implements Transfer.Listener {
     }
 
     private void note(String reason) {
-        problem = reason.replaceAll("\\p{Cc}", "?"); // The reason may quote another broker.
+        // Remove control characters, since the reason may quote another broker.
+        problem = reason.replaceAll("\\p{Cc}", "?");
         stalledAt = forwarded();
         changed();
     }
@@ -290,8 +296,8 @@ final class Worker implements Transfer.Listener {
     }
 
     /**
-     * Refreshes the status periodically while the transfer holds messages, because messages that arrive while its
-     * window is full trigger no update.
+     * Refreshes the status periodically while the transfer holds messages, because messages that arrive while the
+     * transfer cannot send any more trigger no update.
      */
     private void refreshWhileBusy() {
         if (!isRefreshDue && held() > 0) {

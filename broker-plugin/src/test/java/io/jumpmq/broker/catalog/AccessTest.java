@@ -15,7 +15,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Virtual hosts, users, permissions and limits as commands. */
+/** The catalog commands for virtual hosts, users, permissions and limits. */
 class AccessTest {
     private static final PasswordHash SECRET = PasswordHash.of("secret", new byte[] {1, 2, 3, 4});
     private static final PasswordHash OTHER = PasswordHash.of("other", new byte[] {1, 2, 3, 4});

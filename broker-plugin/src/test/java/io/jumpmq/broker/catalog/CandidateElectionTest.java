@@ -40,7 +40,7 @@ class CandidateElectionTest {
     }
 
     @Test
-    void aSingleIntactCandidateBecomesLeaderWhenItRequestsAnElection() {
+    void aSingleCandidateThatIsNotFromABackupBecomesLeaderWhenItRequestsAnElection() {
         long epoch = set().epoch();
         restart(2, 7, false);
         cluster.ask("q", ELECT, 2);
@@ -75,7 +75,7 @@ class CandidateElectionTest {
     @Test
     void aRestoredRepairedOrOutOfSyncReplicaCannotRequestAnElection() {
         restart(2, 7, true);
-        restart(2, 7, false); // No longer marked as a backup, but it has not caught up.
+        restart(2, 7, false); // Node 2 is no longer marked as a backup, but has not caught up.
         restart(3, 7, false);
         cluster.run(new Command.RenewReplicas(node(3)));
         restart(4, 7, false);

@@ -25,8 +25,8 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /**
- * Decides and applies commands step by step. Above all, a ring must drop a destination's buckets however that is
- * removed.
+ * Turns commands into changes, and applies them step by step. Above all, a ring must drop a destination's buckets no
+ * matter how the destination is removed.
  */
 class CatalogTest {
     private static final String V = "/";
@@ -203,7 +203,7 @@ class CatalogTest {
     }
 
     @Test
-    void aDecisionChangesNothingUntilItIsApplied() {
+    void aCommandHasNoEffectUntilItsChangesAreApplied() {
         List<Change> changes = Decisions.decide(
                 catalog, new Command.DeclareQueue(V, "q", true, false, false, FieldTable.EMPTY, CONNECTION));
         assertThat(vhost().queue("q")).isNull();
@@ -256,7 +256,7 @@ class CatalogTest {
     }
 
     @Test
-    void anEpochThatWouldSoonOverflowIsRefused() {
+    void restoringARingWhoseEpochWouldSoonOverflowIsRefused() {
         exchange("ch", "x-consistent-hash", false, Map.of());
         queue("q", false);
         for (long epoch : new long[] {Long.MAX_VALUE, Ring.MAX_EPOCH, Ring.MAX_EPOCH / 2 + 1}) {

@@ -115,7 +115,7 @@ class ClusterRecordTest {
     }
 
     @Test
-    void aResultIsKeptUntilItsRequestCanNoLongerBeRepeated() {
+    void aRequestsResultIsKeptUntilTheRequestCanNoLongerBeResent() {
         Change.Refusal refusal = new Change.Refusal(0, ReplyCode.NOT_FOUND, "no queue");
         catalog.apply(recorded(new Change.RequestDecided(ONE, 1, 1, null)));
         catalog.apply(recorded(new Change.RequestDecided(ONE, 3, 1, refusal)));

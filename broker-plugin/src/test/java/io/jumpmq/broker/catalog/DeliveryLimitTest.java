@@ -37,7 +37,7 @@ class DeliveryLimitTest {
                 V, "q", true, false, false, FieldTable.of(arguments), new ConnectionId(TestIds.NODE, 1));
     }
 
-    /** 2147483647 is no limit; an empty result leaves it to the server's default. */
+    /** In the result column, 2147483647 means unlimited, and an empty value means that the server's default applies. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             # argument, policy, operator policy, result

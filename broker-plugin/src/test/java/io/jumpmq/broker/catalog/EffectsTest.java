@@ -26,9 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nothing that is accepted is ignored: every argument and policy key that the catalog reads reaches the settings of the
- * queue or exchange, and has a test of its effect. A new one needs both. The same holds for the properties of messages,
- * bindings, consumers and clients.
+ * Checks that no accepted setting is silently ignored. Every argument and policy key that the catalog reads must reach
+ * the settings of the queue or exchange, and be listed here with the test of its effect. The same holds for the
+ * properties of messages, bindings, consumers and clients.
  */
 class EffectsTest {
     private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");

@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The defaults of {@code x-queue-type=elastic}, what overrides them, and how the type is kept from older nodes. */
+/**
+ * The defaults of {@code x-queue-type=elastic}, what overrides them, and how the type is refused in a cluster with
+ * older nodes.
+ */
 class ElasticTypeTest {
     private static final Member SECOND = new Member(NodeId.of(9, 9), "n2", "two", 1, "0.2.0");
     private static final Command ADMIT_OLD = new Command.AdmitMember(SECOND, 5);
@@ -138,7 +141,7 @@ class ElasticTypeTest {
     }
 
     @Test
-    void aFirstDelayAboveTheDefaultMaximumRaisesIt() {
+    void aFirstRetryDelayAboveTheDefaultMaximumRaisesThatMaximum() {
         assertThat(declare(Map.of("x-delayed-retry-min", 600_000))
                         .settings()
                         .retry()

@@ -33,7 +33,7 @@ class ElectionsTest {
     }
 
     @Test
-    void theElectionsSentToANodeGoBackFarEnoughToRevealAnOldFork() {
+    void theElectionsSentToANodeGoBackFarEnoughToRevealThatItsLogDivergedLongAgo() {
         Elections ahead = history(3 * Elections.EXCERPT);
         Elections forked = history(2).with(one(25, -1));
         assertThat(ahead.since(Long.MAX_VALUE).latest()).hasSize(Elections.EXCERPT);
@@ -43,7 +43,7 @@ class ElectionsTest {
     }
 
     @Test
-    void aNodeOlderThanAllKeptElectionsConflictsUnlessItsLogIsEmpty() {
+    void aNodeWhoseLogEndsBeforeAllKeptElectionsConflictsUnlessTheLogIsEmpty() {
         Elections ahead = history(Elections.KEPT + 5);
         assertThat(ahead.latest()).hasSize(Elections.KEPT);
         assertThat(history(2).conflictsWith(ahead.since(25), 25)).isTrue();

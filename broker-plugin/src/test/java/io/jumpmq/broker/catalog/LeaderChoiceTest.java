@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Which replica becomes the leader, and which replicas are kept, when failures, restarts and operators' commands
- * coincide. "q" is on nodes 1 to 3 of five. A candidate is a replica that was in sync when its node restarted.
+ * coincide. The queue "q" has replicas on nodes 1 to 3 of five. A candidate is a replica that was in sync when its node
+ * restarted.
  */
 class LeaderChoiceTest {
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(5, ClusterRecord.CATALOG_VERSION);
@@ -76,7 +77,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void anOnlyReplicaStillLeadsAfterARepair() {
+    void aQueuesOnlyReplicaStillLeadsAfterAStoreRepair() {
         cluster.quorum("one", 1, Map.of("x-quorum-initial-group-size", 1));
         cluster.run(new Command.RenewReplicas(node(1)));
 
@@ -159,7 +160,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aLeaderThatIsBeingRemovedGetsANewSuccessorWhenItLosesTheFirst() {
+    void aLeaderThatIsBeingRemovedGetsANewSuccessorWhenTheFirstIsForgotten() {
         cluster.run(new Command.RemoveReplica(V, "q", node(1)));
         cluster.run(new Command.ForgetMember(node(2)));
         cluster.ask("q", HAND_OVER, 3);

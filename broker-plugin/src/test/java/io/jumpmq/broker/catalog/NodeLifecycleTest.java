@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the catalog of a cluster deletes when a node is evicted, stops, restarts or is forgotten. */
+/** What the catalog of a cluster deletes when a node stays unreachable, stops, restarts or is forgotten. */
 class NodeLifecycleTest {
     private static final String V = CatalogUnderTest.V;
     private static final Incarnation STAYING = TestIds.NODE;
@@ -67,7 +67,7 @@ class NodeLifecycleTest {
     }
 
     @Test
-    void aClusterWithAnOlderMemberDecidesAsThatMemberDoes() {
+    void withAnOlderNodeARestartStillDeletesTransientAndUnusedAutoDeleteExchanges() {
         formCluster(ClusterRecord.NODE_LIFECYCLE - 1);
         boundExchange("transient", false, false);
         boundExchange("durable auto-delete", true, true);
@@ -103,7 +103,7 @@ class NodeLifecycleTest {
 
     @ParameterizedTest
     @MethodSource("endsOfAnEviction")
-    void anEvictionIsRememberedUntilTheConnectionIsGone(Command end) {
+    void aConnectionThatLostItsExclusiveQueuesIsRememberedUntilItIsGone(Command end) {
         formCluster(ClusterRecord.CATALOG_VERSION);
         catalog.run(new Command.EvictConnection(OWNER));
         Catalog lagging = new Catalog(catalog.catalog.exchangeTypes(), CatalogObserver.NONE);

@@ -13,7 +13,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Objects of a node's incarnation or of one of its connections are deleted with it, and those of other nodes stay. */
+/**
+ * When a node's incarnation or one of its connections ends, the objects that belong to it are deleted, and those of
+ * other nodes stay.
+ */
 class NodesTest {
     private static final String V = CatalogUnderTest.V;
     private static final Incarnation HERE = TestIds.NODE;

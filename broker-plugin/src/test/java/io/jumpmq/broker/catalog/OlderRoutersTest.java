@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which commands a router of release 0.2.0 could not read, so that it would be cut off from the catalog. {@code
- * RollingUpgradeIT} runs a real one.
+ * Checks which commands would produce changes that a router of release 0.2.0 cannot read, which would cut it off from
+ * the catalog. {@code RollingUpgradeIT} runs a real router of that release.
  */
 class OlderRoutersTest {
     private static final Map<String, Object> ELASTIC = Map.of("x-queue-type", "elastic");
@@ -51,7 +51,7 @@ class OlderRoutersTest {
     }
 
     @Test
-    void aLostOrderIsOmittedInsteadOfCuttingTheRouterOff() {
+    void aRecordOfBrokenKeyOrderIsWithheldFromAnOlderRouterInsteadOfCuttingItOff() {
         Change lost = new Change.OrderLost(V, "x", new LostOrder(1, 3, "q", LostOrder.Cause.STALLED, 5));
 
         assertThat(OlderRouters.reads(lost)).isFalse();

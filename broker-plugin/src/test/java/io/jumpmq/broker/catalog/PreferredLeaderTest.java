@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A queue's preferred leader, to which the leadership returns after a failover or a drain. "q" is on nodes 1 to 3 of
- * four, and node 1 leads it at first.
+ * A queue's preferred leader, to which the leadership returns after a failover or a drain. The queue "q" has replicas
+ * on nodes 1 to 3 of four, and node 1 leads it at first.
  */
 class PreferredLeaderTest {
 

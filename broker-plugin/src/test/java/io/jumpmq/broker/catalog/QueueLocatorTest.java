@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A catalog of three nodes, to the first of which all clients are connected. */
+/** The choice of a new queue's leader, in a cluster of three nodes. All clients are connected to the first node. */
 class QueueLocatorTest {
     private static final String V = CatalogUnderTest.V;
 

@@ -17,7 +17,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A queue on the first of three nodes, which older nodes move by the rules from before replication. */
+/** Queue moves as releases without replication carry them out. The queue starts on the first of three nodes. */
 class QueueMovesTest {
     private static final String V = CatalogUnderTest.V;
 

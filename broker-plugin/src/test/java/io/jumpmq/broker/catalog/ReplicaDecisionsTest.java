@@ -22,7 +22,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The quorum queue "q" is declared on the first of five nodes, and has its replicas on the first three. */
+/**
+ * How catalog commands change a queue's replicas. The quorum queue "q" is declared on the first of five nodes, and has
+ * its replicas on the first three. A candidate is a replica that was in sync when its node restarted.
+ */
 class ReplicaDecisionsTest {
     private final ReplicatedCatalog cluster = new ReplicatedCatalog(5);
 
@@ -119,7 +122,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aHandOverRecordsTheLastDeliveredPosition() {
+    void aLeaderTransferRecordsTheLastDeliveredPosition() {
         long last = set().lastPosition();
         cluster.run(new Command.ChangeReplicas(
                 List.of(new ReplicaRequest(V, "q", cluster.queue("q").id(), set().version(), HAND_OVER, node(3), 42))));
@@ -173,7 +176,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aDeposedControllersReportIsSkipped() {
+    void aFormerCatalogLeadersReportOfUnreachableNodesIsSkipped() {
         Command late =
                 new Command.ReportReach(cluster.catalog.cluster().availability().version(), nodes(1), List.of());
         cluster.down(5);
@@ -261,7 +264,7 @@ class ReplicaDecisionsTest {
     // Operators.
 
     @Test
-    void theMinimumRisesOnlyAsFarAsReplicasAreInSync() {
+    void theRequiredNumberOfInSyncReplicasRisesOnlyAsNewReplicasCatchUp() {
         cluster.run(new Command.AddReplica(V, "q", node(4)));
         cluster.run(new Command.AddReplica(V, "q", node(5)));
         assertThat(set().minimum()).isEqualTo(3);
@@ -298,7 +301,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void theLeadersReplicaIsRemovedAfterItHasHandedOver() {
+    void theLeadersReplicaIsRemovedAfterALeaderTransfer() {
         cluster.run(new Command.RemoveReplica(V, "q", node(1)));
         assertThat(set().successor()).isEqualTo(node(2));
         cluster.ask("q", HAND_OVER, 2);
@@ -307,7 +310,7 @@ class ReplicaDecisionsTest {
     }
 
     @Test
-    void aTransferIsGivenUpWhenItsTargetGoesDown() {
+    void aLeaderTransferIsCancelledWhenItsTargetGoesDown() {
         cluster.run(new Command.TransferLead(V, "q", node(3)));
         assertThat(set().successor()).isEqualTo(node(3));
         cluster.down(3);
@@ -329,7 +332,7 @@ class ReplicaDecisionsTest {
     // Moves.
 
     @Test
-    void aMoveAddsAReplicaHandsOverAndDropsTheOldOne() {
+    void aMoveAddsAReplicaTransfersTheLeadershipAndDropsTheOldReplica() {
         cluster.classic("c", 1);
         for (String name : List.of("q", "c")) {
             int minimum = name.equals("q") ? 2 : 1;

@@ -31,7 +31,7 @@ class ReplicaInvariantsTest {
     private static final int STEPS = 300;
 
     @Test
-    void everyDecisionKeepsTheRulesAndEveryNodeReachesTheSameState() {
+    void everyCommandKeepsTheRulesAndEveryNodeReachesTheSameState() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             try {
                 new Run(new SplittableRandom(seed)).check();

@@ -43,7 +43,7 @@ class ReplicationUpgradeTest {
     }
 
     @Test
-    void forgettingTheLastOldNodeBeginsReplication() {
+    void forgettingTheLastOldNodeEnablesReplication() {
         cluster.quorum("q", 1);
         cluster.quorum("lost", 3);
         upgrade(1, 2);
@@ -52,7 +52,7 @@ class ReplicationUpgradeTest {
     }
 
     @Test
-    void aFoundersQueuesGetReplicaSetsWhenASecondNodeJoins() {
+    void theFirstNodesQueuesGetReplicaSetsWhenASecondNodeJoins() {
         ReplicatedCatalog founder = new ReplicatedCatalog(1);
         founder.quorum("q", 1);
         founder.admit(2, REPLICATION);

@@ -18,7 +18,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Nodes and routers of release 0.2.0 can read neither a retirement nor the policy key {@code retire-after}. */
+/**
+ * Nodes and routers of release 0.2.0 can read neither a retirement (a queue that leaves its ring and moves its backlog
+ * to the other queues) nor the policy key {@code retire-after}.
+ */
 class RetirementUpgradeTest {
     private static final Command RETIRE = new Command.RetireQueues(V, "x", List.of("a"), OptionalLong.empty());
     private static final Command POLICY = new Command.SetPolicy(
@@ -41,7 +44,7 @@ class RetirementUpgradeTest {
     }
 
     @Test
-    void neitherIsProposedWhileAnOlderNodeIsAMember() {
+    void retirementsAndTheirPolicyKeyAreRefusedWhileAnOlderNodeIsAMember() {
         node.run(ADMIT_OLDER);
         for (Command command : List.of(RETIRE, POLICY)) {
             assertThatThrownBy(() -> OrderingRules.requireProposable(command, node.catalog))
@@ -56,7 +59,7 @@ class RetirementUpgradeTest {
     }
 
     @Test
-    void bothWouldCutAnOlderRouterOff() {
+    void retirementsAndTheirPolicyKeyAreUnreadableForAnOlderRouter() {
         assertThat(OlderRouters.introducedBy(RETIRE, node.catalog)).contains("retiring a queue");
         assertThat(OlderRouters.introducedBy(POLICY, node.catalog)).contains("a policy with the key retire-after");
     }

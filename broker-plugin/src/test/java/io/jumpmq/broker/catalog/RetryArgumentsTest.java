@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How the retry options are declared, combined with policies, and kept from older nodes. */
+/** How the retry options are declared, combined with policies, and handled in a cluster with older nodes. */
 class RetryArgumentsTest {
     private static final Member SECOND = new Member(NodeId.of(9, 9), "n2", "two", 1, "old");
 
@@ -46,7 +46,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void thePolicysTypeAndTheLowerDelaysWin() {
+    void thePolicysRetryTypeOverridesTheArgumentAndTheLowerOfEachDelayWins() {
         QueueRecord queue = catalog.queue(
                 "q",
                 Map.of("x-delayed-retry-type", "failed", "x-delayed-retry-min", "100", "x-delayed-retry-max", 900));
@@ -74,7 +74,7 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void noArgumentOrPolicyGoesBelowAnOperatorsMinimum() {
+    void noArgumentOrUserPolicyCanLowerAnOperatorPolicysMinimumDelay() {
         QueueRecord queue = catalog.queue("q", Map.of("x-delayed-retry-min", 2, "x-delayed-retry-max", 3));
         catalog.run(policy(Map.of("delayed-retry-min", 1)));
         catalog.run(new Command.SetPolicy(

@@ -61,7 +61,7 @@ class RingOrderingTest {
     }
 
     @Test
-    void aPolicyOrdersARingAndAnOperatorBoundsItsTimeout() {
+    void aPolicyMakesARingOrderedAndAnOperatorPolicyLimitsItsTimeout() {
         ExchangeRecord ring = declare(Map.of());
 
         catalog.run(policy(Map.of("ordered", "true", "ordered-timeout", 0), false));

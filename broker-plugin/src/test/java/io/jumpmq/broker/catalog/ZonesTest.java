@@ -83,7 +83,7 @@ class ZonesTest {
     }
 
     @Test
-    void theNodesOfAZoneShareItsReplicas() {
+    void aZonesReplicasAreSpreadEvenlyOverItsNodes() {
         form("aabbcc");
         IntStream.range(0, 10).forEach(i -> cluster.quorum("q" + i, 1));
         assertThat(nodes(2, 3, 4, 5, 6))

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * An exchange type whose state depends on its history: the last destination replaces one that is unbound, and all that
- * were ever bound are counted.
+ * An exchange type for tests, whose state depends on the order of past bindings and not only on the current ones. When
+ * a destination is unbound, the last one takes its place, and it counts all that were ever bound.
  */
 public final class HistoricExchange implements ExchangeType {
     public static final String NAME = "x-historic";

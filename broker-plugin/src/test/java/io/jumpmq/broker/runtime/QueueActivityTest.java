@@ -23,7 +23,7 @@ class QueueActivityTest {
     }
 
     @Test
-    void eachReaderVisitsAQueueTwiceAfterItsLastWork() {
+    void eachReaderGetsAQueueInTwoReadsAfterItWasLastActive() {
         QueueActivity.Reader fast = currentReader();
         QueueActivity.Reader slow = currentReader();
 

@@ -181,7 +181,9 @@ public final class ChangeCodec {
      */
     public static void require(Change change) {
         if (change instanceof Change.ReplicasChanged) {
-            return; // The change is small, and its queue's name was checked on declaration. Skipping the check speeds up a failover, which creates thousands of these.
+            // The change is small, and its queue's name was checked on declaration. Skipping the check speeds up a
+            // failover, which creates thousands of these.
+            return;
         }
         int bytes = encode(change).length;
         if (bytes > Change.MAX_BYTES) {
