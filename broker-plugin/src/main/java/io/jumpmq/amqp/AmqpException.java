@@ -1,7 +1,8 @@
 package io.jumpmq.amqp;
 
 /**
- * An error that a deprecated exchange type throws to the client. The broker itself never throws it.
+ * An error that a custom exchange type, written for the deprecated plugin interface, throws to the client. The broker
+ * itself never throws it.
  *
  * @deprecated throw {@link io.jumpmq.plugin.RefusedException}; catch {@link io.jumpmq.value.AmqpException}
  */

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties of a message as a deprecated exchange type reads them; null where one is absent.
+ * The properties of a message, for exchange types that use the deprecated plugin interface; null where one is absent.
  *
  * @deprecated use {@link io.jumpmq.plugin.PublishedMessage}
  */

@@ -8,8 +8,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of a {@link io.jumpmq.value.FieldTable} for deprecated exchange types. Its strings and nested tables are those of this
- * package.
+ * A view of a {@link io.jumpmq.value.FieldTable}, for exchange types that use the deprecated plugin interface. Its
+ * strings and nested tables have the classes of this package.
  *
  * @deprecated {@link io.jumpmq.plugin} passes a {@link Map} instead
  */

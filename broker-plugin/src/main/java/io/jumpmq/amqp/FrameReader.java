@@ -52,7 +52,9 @@ public final class FrameReader {
         }
         int start = in.readerIndex();
         long length = in.getUnsignedInt(start + 3);
-        if (length > payloadMax + OVERHEAD) { // As in RabbitMQ: some clients omit the framing from frame_max.
+        // As in RabbitMQ, a frame may be 8 bytes too long, because some clients do not count the framing towards
+        // frame_max.
+        if (length > payloadMax + OVERHEAD) {
             throw new AmqpException(
                     ReplyCode.FRAME_ERROR,
                     "type " + in.getUnsignedByte(start) + ", all octets = <<>>: {frame_too_large," + length + ","

@@ -82,8 +82,9 @@ public final class FrameWriter {
     }
 
     /**
-     * Claims the next octets of a buffer as written; the caller must fill all of them. This is for the per-message
-     * path, because calls on Netty's buffers get slower once the process has used several buffer classes.
+     * Advances a buffer's writer index, and returns the skipped octets as a {@link ByteBuffer}; the caller must fill
+     * all of them. Messages are written this way because calls on Netty's buffers get slower once the JVM has seen
+     * several of their classes.
      */
     public static ByteBuffer claim(ByteBuf out, int length) {
         int start = out.ensureWritable(length).writerIndex();

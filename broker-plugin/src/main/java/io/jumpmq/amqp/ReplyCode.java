@@ -1,7 +1,7 @@
 package io.jumpmq.amqp;
 
 /**
- * A reply code, for a deprecated exchange type's {@link AmqpException}.
+ * The reply code of an {@link AmqpException}, for exchange types that use the deprecated plugin interface.
  *
  * @deprecated use {@link io.jumpmq.value.ReplyCode}
  */

@@ -216,7 +216,7 @@ final class ClusterCommands {
         return tags.isEmpty() ? "" : "\nTags of " + node.path("name").asText() + ": " + tags;
     }
 
-    /** Describes the backlog and the drops of a link; empty if it has neither. */
+    /** Describes the messages that wait on, or were dropped by, a link between nodes; empty if there are none. */
     private static String link(JsonNode link) {
         String to = "\nTo " + link.path("name").asText() + ", ";
         long dropped = link.path("dropped").asLong();

@@ -109,7 +109,10 @@ final class ClusterMoveCommand implements Callable<Integer> {
         return result;
     }
 
-    /** Describes how much of a move remains. */
+    /**
+     * Describes the progress of a queue's move to another node: the messages left, or the unreachable node that it
+     * waits for.
+     */
     static String left(JsonNode move) {
         for (String end : List.of("from", "to")) {
             if (!move.path(end + "_reachable").asBoolean(true)) {

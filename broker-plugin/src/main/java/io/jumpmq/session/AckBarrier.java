@@ -16,16 +16,19 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a connection's acknowledgements from becoming durable before its earlier publishes. A consumer that republishes a message and
- * then acknowledges it would otherwise lose both in a crash: the original deleted, the copy not yet written.
+ * Keeps a connection's acknowledgements from becoming durable before its earlier publishes. A consumer that republishes
+ * a message and then acknowledges it would otherwise lose both in a crash: the original deleted, the copy not yet
+ * written.
  *
- * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the consumer gets its
- * next message at once, and the queue deletes the old one when those publishes have been answered. If the link to their node broke
- * instead, the message is requeued. Only a publish that is made while the connection holds a delivery from a durable queue can be
- * such a copy; other publishes pay nothing.
+ * <p>An acknowledgement or rejection that follows a publish in flight is {@linkplain Settlement#DEFER deferred}: the
+ * consumer gets its next message at once, and the queue deletes the old one when the target queues have answered those
+ * publishes. If the link to a target queue's node broke instead, the old message is requeued. Only a publish that is
+ * made while the connection holds a delivery from a durable queue can be such a copy, so other publishes are not
+ * tracked.
  *
- * <p>A message that the {@link PublishGate} has parked defers only the deliveries before it. Later ones are acknowledged
- * freely, which can end the alarm.
+ * <p>During an alarm the {@link PublishGate} parks publishes, that is, holds them back. A parked publish defers only
+ * the acknowledgements of messages that were delivered before it. Later deliveries are acknowledged at once, which can
+ * end the alarm.
  *
  * <p>Belongs to the connection's loop, and finishes its work after the connection has closed.
  */
@@ -47,7 +50,7 @@ public final class AckBarrier implements Publisher.Watcher {
 
     private int deferred;
 
-    /** Settlements that join a batch once the parked messages are published. */
+    /** Settlements that wait for publishes which an alarm holds back. They join a batch once those are published. */
     private final List<Waiting> behindParked = new ArrayList<>(0);
 
     private boolean hasParked;
@@ -104,15 +107,15 @@ public final class AckBarrier implements Publisher.Watcher {
         return batch;
     }
 
-    /** Records that a published message has been parked because of an alarm. */
+    /** Records that the {@link PublishGate} has parked a publish: it holds the message back until an alarm ends. */
     void parked() {
         hasParked = true;
         parkedSoFar++;
     }
 
     /**
-     * The total number of messages parked so far. A protocol that keeps decoding behind parked messages stores this
-     * number with each delivery.
+     * The number of publishes that alarms have parked so far. A protocol that goes on decoding while publishes are
+     * parked stores this number with each delivery, and later passes it to {@code defers}.
      */
     public long parkedSoFar() {
         return parkedSoFar;
@@ -169,7 +172,7 @@ public final class AckBarrier implements Publisher.Watcher {
         return true;
     }
 
-    /** Runs an action once the settlements that now wait for a queue have been sent to it. */
+    /** Runs an action once the settlements that are now deferred for this queue have been sent to the queue. */
     public void afterSettlements(QueuePort queue, Runnable action) {
         for (Iterator<Batch> newestFirst = batches.descendingIterator(); newestFirst.hasNext(); ) {
             Batch batch = newestFirst.next();

@@ -71,7 +71,7 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
     }
 
     /**
-     * Returns a copy of this admission with a refreshed token.
+     * Returns a copy of this admission for the user of a refreshed OAuth 2 token.
      *
      * @throws AmqpException if the token was refused, belongs to another user, or gives no access to this virtual host
      */

@@ -98,8 +98,9 @@ public abstract class Admitted implements Stage {
     }
 
     /**
-     * Returns the callback for the outcome of a new publish, or null if none is needed. While a link to another node is
-     * cut, publishes without confirms get a callback too, so that a failed one closes the connection.
+     * Returns the callback for the outcome of a new publish, or null if none is needed. While this node has lost its
+     * link to a node that others can still reach, publishes without confirms get a callback too. A failed one then
+     * closes the connection, so that the client reconnects elsewhere.
      */
     private Publication.@Nullable Settlement watchPublish() {
         Publication.Settlement barrier = ackBarrier.watch();
@@ -137,16 +138,16 @@ public abstract class Admitted implements Stage {
     }
 
     /**
-     * A number that changes whenever a route or a permission may have changed. A cached publishing target is valid
-     * while the number stays the same.
+     * A number that changes whenever a route or a permission may have changed. A publisher may reuse an exchange lookup
+     * and its permission check while the number stays the same.
      */
     public final long routingVersion() {
         return catalog.routingVersion() + tokenRefreshes;
     }
 
     /**
-     * Replaces the connection's token, and then runs {@code then}. For a user who logged in without a token, nothing is
-     * replaced.
+     * Replaces the connection's OAuth 2 token, and then runs {@code then}. For a user who logged in without a token,
+     * nothing is replaced.
      *
      * @param refusal the reply code that closes the connection if the new token is not acceptable
      */

@@ -21,15 +21,15 @@ public interface Connection {
     boolean isSuspended();
 
     /**
-     * Whether the socket must not be read, for lack of credit or memory or during an alarm. The transport asks after
-     * each read, and again after {@link ConnectionOutput#resume}.
+     * Whether the socket must not be read, for lack of flow-control credit or memory, or during an alarm. The transport
+     * asks after each read, and again after {@link ConnectionOutput#resume}.
      */
     boolean isPaused();
 
     /**
-     * Whether the socket may be read although an alarm has paused the connection. A client that exits loses what is
-     * still in its own socket, so the transport buffers the bytes undecoded for as long as there is memory. The
-     * transport calls this whenever it calls {@link #isPaused}.
+     * Whether the socket may be read although an alarm has paused the connection. A client that exits loses the
+     * messages that are still in its send buffer, so the transport reads them and keeps them undecoded for as long as
+     * there is memory. The transport calls this whenever it calls {@link #isPaused}.
      *
      * @param unreadBytes the undecoded bytes that the transport has buffered
      */
@@ -39,7 +39,7 @@ public interface Connection {
 
     /**
      * Whether the client has sent more than heartbeats in the last second, or is waiting for the broker to have memory
-     * for its input. A client with a blocking socket cannot read while it sends.
+     * for its input. Such a client may not be reading, because one with a blocking socket cannot read while it sends.
      */
     default boolean isClientSending() {
         return false;

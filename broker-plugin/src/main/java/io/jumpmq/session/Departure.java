@@ -9,9 +9,10 @@ import io.jumpmq.value.AmqpException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a consumer, link, channel, session or connection. For both protocols, this class decides the reason with
- * which each unsettled delivery returns to its queue. Everything that closes together counts as one worker, so the
- * caller must {@link #include} every delivery before it asks for the first {@link #reason}.
+ * Describes why a consumer, link, channel, session or connection ends, and decides from that whether each of its
+ * unsettled deliveries counts as failed. Both protocols use it. Everything that closes together is treated as one
+ * client application (the worker), and its deliveries are compared with each other. The caller must therefore {@link
+ * #include} every delivery before it asks for the first {@link #reason}.
  */
 public final class Departure {
     private enum Cause {
@@ -24,10 +25,10 @@ public final class Departure {
     private final Cause cause;
     private final ConsumerExit exit;
 
-    /** The number of unsettled deliveries that the worker may have been processing when it failed. */
+    /** The number of unsettled deliveries that the client may have been processing when it failed. */
     private int suspects;
 
-    /** The delivery that has timed out, or else the one most likely to have crashed the worker (the prime suspect). */
+    /** The delivery that has timed out, or else the one most likely to have crashed the client (the prime suspect). */
     private @Nullable Delivery blamed;
 
     private long blamedSinceMillis;
@@ -80,10 +81,10 @@ public final class Departure {
 
     /**
      * Records an unsettled delivery, and updates the prime suspect: the delivery most likely to have crashed the
-     * worker. That is the one that has been requeued most often, and among equals the oldest, because most workers
-     * process their deliveries in order. A first delivery is never the prime suspect.
+     * client. That is the one that has been requeued most often, and among equals the oldest, because most clients
+     * process their deliveries in order. A message that was never requeued is never the prime suspect.
      *
-     * @param isCancelled whether its consumer was cancelled before. Ending an AMQP 1.0 link cancels it
+     * @param isCancelled whether the delivery's consumer has been cancelled. Ending an AMQP 1.0 link counts as a cancel
      */
     public void include(QueueRecord queue, Delivery delivery, boolean isCancelled, long deliveredMillis) {
         if (!isSuspect(isCancelled)) {
@@ -103,8 +104,8 @@ public final class Departure {
         return cause == Cause.FAILED || (cause == Cause.CLOSED && !isCancelled);
     }
 
-    /** The reason with which an included delivery returns to its queue. */
-    @SuppressWarnings("ReferenceEquality") // Deliveries of two queues can be equal.
+    /** The settlement with which a delivery returns to its queue. It tells the queue whether to count a failure. */
+    @SuppressWarnings("ReferenceEquality") // Deliveries from different queues can be equal.
     public Settlement reason(QueueRecord queue, Delivery delivery, boolean isCancelled) {
         if (cause == Cause.INTERRUPTED) {
             return Settlement.RELEASE;

@@ -42,7 +42,7 @@ public final class HandBack {
         add(queue, departure.reason(record, delivery, isCancelled), delivery);
     }
 
-    /** Adds a delivery that was never written, and so cannot have failed. */
+    /** Adds a delivery that was never sent to the client, so that its return does not count as a failure. */
     public void unsent(QueuePort queue, Delivery delivery) {
         add(queue, Settlement.RELEASE, delivery);
     }

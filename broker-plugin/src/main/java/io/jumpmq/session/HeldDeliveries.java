@@ -12,17 +12,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deliveries that a connection has not settled, on all its channels and links. If the connection publishes a
- * message with the id of one of them, that is a deliberate copy, such as a retry, which deduplication must not drop.
- * Belongs to the connection's loop.
+ * Tracks a connection's unsettled deliveries, on all its channels and links, to exempt republished messages from
+ * deduplication. If the connection publishes a message with the id of one of these deliveries, that is a deliberate
+ * copy, such as a retry, which must not be dropped. Belongs to the connection's loop.
  *
- * <p>The deliveries form a list. Their ids are computed only once the connection publishes to a queue that
- * deduplicates.
+ * <p>The deliveries are kept in a linked list. Their message ids are computed only once the connection publishes to a
+ * queue that deduplicates.
  */
 public final class HeldDeliveries {
     /**
-     * The number of unsettled deliveries with each message id. There is one map for each {@link IdSource} that a
-     * publish has needed.
+     * The number of unsettled deliveries with each message id. Queues can take the id from different fields, so there
+     * is one map for each {@link IdSource} that a publish has needed.
      */
     private final Map<IdSource, Map<MessageId, Integer>> ids = new HashMap<>(0);
 

@@ -6,9 +6,11 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
-/** Accounts for one connection's buffers in the node's input and output pools. */
+/**
+ * Counts one connection's buffered input and output against the memory limits that all connections of the node share.
+ */
 public final class HeldMemory {
-    /** The most that one read from the socket can add. */
+    /** The most bytes that one read from the socket can add to the buffered input. */
     private static final int READ_BYTES = 64 << 10;
 
     private final ConnectionMemory all;
@@ -72,7 +74,7 @@ public final class HeldMemory {
             reservedBytes = Math.max(0, reservedBytes - bytes);
         }
         if (bytes > READ_BYTES) {
-            input.hold(inputBytes()); // Counted now, as other loops may ask for memory meanwhile.
+            input.hold(inputBytes()); // Count it now, before other loops ask for memory.
         }
     }
 
@@ -114,8 +116,8 @@ public final class HeldMemory {
     }
 
     /**
-     * Records that the broker is not reading the connection for a reason other than memory, so that this does not count
-     * as a stall.
+     * Records that the broker itself has stopped reading the connection, for a reason other than memory, so that {@link
+     * #checkProgress} does not blame the client for sending nothing.
      */
     void excuseInput() {
         input.excuse();
@@ -168,7 +170,10 @@ public final class HeldMemory {
         return hasOutputGrown && output.isBeyondLimit() ? describeOutput() + beyond(all.output()) : null;
     }
 
-    /** Called every second. Returns why the connection must be closed, if it has {@linkplain BufferPool.Account#stalls stalled}. */
+    /**
+     * Called every second. If the connection holds memory that others wait for and its client has {@linkplain
+     * BufferPool.Account#stalls stalled}, returns the reason to close it; otherwise null.
+     */
     @Nullable String checkProgress() {
         if (contentBytes == 0) {
             reservedBytes = 0;

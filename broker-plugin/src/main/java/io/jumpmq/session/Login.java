@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Authenticates a client by SASL, in either protocol. */
 public final class Login {
-    /** The delay of a refusal for a client that has failed too often. RabbitMQ delays every refusal by this long. */
+    /**
+     * How long a refusal is delayed for a client with too many failed logins. RabbitMQ delays every refusal by this
+     * long.
+     */
     public static final long THROTTLED_MILLIS = 3_000;
 
     private final PacedConnection<?> connection;
@@ -26,7 +29,10 @@ public final class Login {
         void refused(String mechanism);
     }
 
-    /** Creates the login of a connection that stays in the state {@code step} until the client has been answered. */
+    /**
+     * Creates a login attempt. {@code step} is the connection's state during the login; once the connection has left
+     * that state, the client is not answered.
+     */
     public Login(PacedConnection<?> connection, Stage step, Answer answer) {
         this.connection = connection;
         this.step = step;

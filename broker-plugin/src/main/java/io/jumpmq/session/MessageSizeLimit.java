@@ -1,10 +1,10 @@
 package io.jumpmq.session;
 
 /**
- * The largest message that a connection accepts.
+ * The largest message that a connection accepts: the lower of two limits.
  *
  * @param configuredBytes {@code max_message_size}
- * @param memoryBytes the most that the heap allows
+ * @param memoryBytes the most input that one connection may buffer, which depends on the heap size
  */
 public record MessageSizeLimit(long configuredBytes, long memoryBytes) {
     public long bytes() {

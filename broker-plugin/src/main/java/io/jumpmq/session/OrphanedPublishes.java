@@ -24,15 +24,18 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that a connection had received but not published when it ended, usually because of an alarm. They are published in
- * order once no alarm blocks them, by the routes and permissions of that time. A message that cannot be kept or published is counted
- * as dropped. Belongs to the connection's loop, but does not refer to the connection, whose memory is free.
+ * The messages that a connection had received but not published when it ended, usually because of an alarm. They are
+ * published in order once no alarm blocks them, with the bindings and permissions that apply by then. A message that
+ * cannot be kept or published is counted as dropped. Belongs to the connection's loop, but keeps no reference to the
+ * connection, so that the connection can be garbage collected.
  */
 final class OrphanedPublishes implements Publisher.Watcher {
-    /** The memory of this object and its publisher, which is charged to the first message. */
+    /**
+     * The approximate memory of this object and its {@link Publisher}. It is added to the size of the first message.
+     */
     private static final int OVERHEAD_BYTES = 2 << 10;
 
-    /** The retry interval. A new binding can unblock a message although no alarm has changed. */
+    /** How often blocked messages are retried. A new binding can route a message away from the node with the alarm. */
     private static final long RETRY_MILLIS = 1_000;
 
     private record Orphan(Message message, int channel, long bytes) {}

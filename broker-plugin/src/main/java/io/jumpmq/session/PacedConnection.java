@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>While the connection awaits a reply from another loop, it is suspended: it decodes nothing more, so that a
  * client's commands take effect in the order sent.
  *
- * <p>Output that the client has not read throttles only what produces it. Unread deliveries delay further deliveries
- * but not the input, because a client with a blocking socket acknowledges and publishes before it reads again. Unread
- * replies stop the input, which would cause more replies.
+ * <p>A client that is slow to read is throttled in two ways. Too many unread deliveries delay further deliveries, but
+ * its input is still decoded, because a client with a blocking socket acknowledges and publishes before it reads again.
+ * Too many unread replies stop the decoding, because more commands would cause more replies.
  *
  * @param <S> the protocol's states
  */
@@ -38,14 +38,14 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private final long connectedAtMillis;
     private S state;
 
-    /** The number of replies that must arrive before decoding continues. */
+    /** The number of replies from other loops or threads that must arrive before decoding continues. */
     private int awaited;
 
     private boolean isPaused;
 
     /**
-     * An upper bound for the unwritten output that consists of deliveries, or precedes one. Those bytes do not stop
-     * decoding.
+     * The bytes of unwritten output up to the end of the last delivery, or an overestimate. They do not count towards
+     * the limit that stops decoding.
      */
     private long deliveryBytes;
 
@@ -132,7 +132,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         decode(in);
         int decodedBytes = offeredBytes - in.readableBytes();
         bytesSinceTick += decodedBytes;
-        // Input that is blocked by an alarm is not counted, or it would prolong the alarm.
+        // Input that an alarm blocks is not counted as used memory, because it would prolong the alarm.
         memory.decoded(decodedBytes, awaitsAlarm() ? 0 : in.readableBytes());
         tellMemory();
     }
@@ -271,7 +271,10 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         return true;
     }
 
-    /** Counts further bytes of a delivery that {@link #mayDeliver} allowed earlier. */
+    /**
+     * Counts the bytes of a delivery that are written some time after {@link #mayDeliver} allowed it, so that they are
+     * not mistaken for unread replies.
+     */
     public final void continuedDelivery(int bytes) {
         deliveryBytes += bytes + bytes / 8; // An eighth is added for framing.
     }
@@ -346,7 +349,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     // Timeouts and heartbeats.
 
-    /** Sets the negotiated heartbeat times of the client and the server; 0 disables one. */
+    /** Sets how long the client may be silent, and how often the broker must send a frame; 0 disables either. */
     public final void agree(long clientMillis, long serverMillis) {
         heartbeat.agree(clientMillis, serverMillis);
     }
@@ -380,8 +383,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     /**
-     * Retries, once a second, whatever waits for an alarm or for memory. Time in which the broker makes the client wait
-     * counts neither as a stall nor towards the heartbeat timeout.
+     * Retries, once a second, whatever waits for an alarm to end or for memory. While the broker makes the client wait,
+     * the client's silence counts neither as a lack of progress nor towards the heartbeat timeout.
      */
     private void renewWaits(long nowMillis) {
         if (state instanceof Admitted open) {

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 public final class PublishGate {
     private static final long MAX_OVERDRAFT_BYTES = 64 << 10;
 
-    /** The largest send buffer that Linux gives a client by default. */
+    /**
+     * The most undecoded input to buffer during an alarm. It equals the largest send buffer that Linux gives a client
+     * by default.
+     */
     private static final int MAX_READ_AHEAD_BYTES = 4 << 20;
 
     /** A connection shows the state {@code flow} for this long after it has waited for credit. */
@@ -40,7 +43,7 @@ public final class PublishGate {
         /** The number of its channel or session. */
         int channel();
 
-        /** Whether only a commit may publish it. */
+        /** Whether the message belongs to a transaction, and so must be dropped if the connection ends. */
         default boolean isTransactional() {
             return false;
         }
@@ -64,8 +67,8 @@ public final class PublishGate {
     private long parkedBytes;
 
     /**
-     * The memory of the undecoded input that is buffered while an alarm stops decoding, without the latest read. It is
-     * charged like parked messages.
+     * The memory of the undecoded input that is buffered while an alarm stops decoding, without the latest read. It
+     * counts against the same limit as parked messages.
      */
     private long readAheadBytes;
 
@@ -83,7 +86,10 @@ public final class PublishGate {
     /** Whether a message began to arrive during the {@link #generalAlarm}. The rest of it then stays unread. */
     private boolean isMidMessage;
 
-    /** Whether parking has reached its limit, so that decoding must stop. */
+    /**
+     * Whether decoding must stop until all parked messages are published, usually because they have reached their size
+     * limit.
+     */
     private boolean isFull;
 
     private boolean isBlocked;
@@ -114,8 +120,8 @@ public final class PublishGate {
 
     /**
      * Called when the connection has ended. Moves its parked messages, and any that it still decodes, to {@link
-     * OrphanedPublishes}. Acknowledgements that wait for those messages are abandoned, because the deliveries that they
-     * hold might prolong the alarm. May be called more than once.
+     * OrphanedPublishes}. Deliveries whose acknowledgements were deferred behind those messages are requeued, because
+     * keeping them unsettled might prolong the alarm. May be called more than once.
      */
     public void stop(Admission admission) {
         ended = admission;
@@ -151,14 +157,14 @@ public final class PublishGate {
         }
     }
 
-    /** Counts messages that waited for this gate, and are lost with their channel or connection. */
+    /** Counts messages that an alarm had blocked, and that are lost with their channel or connection. */
     public void countDropped(long messages) {
         context.broker().counters().drops().count(DropReason.PUBLISHER_GONE, context.name(), messages);
     }
 
     // Credit.
 
-    /** Spends credit for a message that is published in the current call. */
+    /** Charges a message that is being published to the connection's flow-control credit with each receiver. */
     public void spend(Message message, CreditSource... receivers) {
         for (CreditSource receiver : receivers) {
             credit.spend(receiver, message.footprint());
@@ -213,12 +219,18 @@ public final class PublishGate {
         return !Backpressure.alarmFor(queues, node).isEmpty();
     }
 
-    /** Whether the client should send no messages. In a cluster, only a message's route tells which alarms apply. */
+    /**
+     * Whether the client should be told to send no messages: some are parked, or a standalone node has an alarm. In a
+     * cluster, an alarm blocks only the messages that are routed to the affected node.
+     */
     public boolean isClosed() {
         return !parked.isEmpty() || (node.isAlarm() && isSingleNode());
     }
 
-    /** Whether a new message for these queues must be parked: for an alarm, or behind earlier messages. */
+    /**
+     * Whether a new message for these queues must be parked, because an alarm applies to them or earlier messages are
+     * parked.
+     */
     public boolean blocks(QueuePort[] queues) {
         return !parked.isEmpty() || ended != null || isAlarmFor(queues);
     }
@@ -271,7 +283,8 @@ public final class PublishGate {
 
     /** See {@link Connection#mayReadAhead}. */
     boolean mayReadAhead(int unreadBytes) {
-        long bytes = isWaiting() ? 2L * unreadBytes : 0; // A buffer grows by doubling.
+        // The buffer may be twice the size of its content, because it grows by doubling.
+        long bytes = isWaiting() ? 2L * unreadBytes : 0;
         boolean may = isWaiting()
                 && unreadBytes < MAX_READ_AHEAD_BYTES
                 && memory.mayReadAhead(readAheadBytes, bytes - readAheadBytes);

@@ -18,7 +18,7 @@ public interface Stage {
         return false;
     }
 
-    /** Whether the client's token has expired. */
+    /** Whether the client's OAuth 2 token has expired. */
     default boolean hasExpired(long wallMillis) {
         return false;
     }

@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
 public final class AmqpServer implements BrokerListener, ClientConnections, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpServer.class);
 
-    /** The most reads of one socket per poll, each of up to 64 kB. With more, publishers would outrun consumers. */
+    /**
+     * How often one socket is read each time the loop polls its sockets; a read takes up to 64 kB. With more,
+     * publishers would outrun consumers.
+     */
     private static final int READS_PER_TURN = 2;
 
     private static final int LOW_WATER = 32 << 10;

@@ -22,8 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The certificates of a CA file. Java would trust each of them without further checks. Here a path ends only at a root,
- * so listed intermediates count towards the depth, and the dates of all certificates are checked.
+ * Verifies certificate paths against the certificates of a CA file. Java would trust each certificate in the file
+ * without further checks. Here a path ends only at a root, so intermediates in the file count towards the depth limit,
+ * and the dates of all certificates are checked.
  */
 final class Authorities {
     private final List<X509Certificate> listed;
@@ -51,7 +52,7 @@ final class Authorities {
     /**
      * Finds a valid path from a peer's certificate to a root.
      *
-     * @return when the first certificate of that path expires
+     * @return the earliest expiry among the certificates of that path
      * @throws CertificateException with the reason if there is no such path
      */
     Instant verify(List<X509Certificate> chain, Instant now) throws CertificateException {

@@ -39,7 +39,8 @@ final class BoringSsl {
             throws SSLException {
         requireSupported(settings, permitted);
         X509Certificate[] chain = (X509Certificate[]) identity.getCertificateChain();
-        // The server does not use a trust manager, but by default Netty would copy all of Java's CAs.
+        // The trust manager is never used. It is given the server's own chain, because by default Netty would copy all
+        // of Java's CAs.
         SslContext server = SslContextBuilder.forServer(identity.getPrivateKey(), chain)
                 .sslProvider(SslProvider.OPENSSL_REFCNT)
                 .protocols(settings.suites().versions())

@@ -246,7 +246,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         if (ctx.channel().isWritable() && connection != null) {
             run(connection::onWritable);
             if (unread.size() > 0) {
-                // Resumes in a later task, because a reply that was written during decoding may have caused this event.
+                // Decoding resumes in a later task, because this event may come from a write inside the decoder.
                 resume();
             }
         }
@@ -332,8 +332,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Closes the connection from any thread. The request goes through the loop's mailbox, so that a later cancellation
-     * of a consumer cannot overtake it.
+     * Closes the connection from any thread. The request is queued with the loop's other messages, so that a later
+     * cancellation of one of its consumers cannot overtake it.
      */
     @Override
     public void shutDown(String reason) {

@@ -56,15 +56,15 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * Creates the loops with a given rule for sharing a thread.
+     * Creates the loops with a given rule for when they all run on one thread.
      *
-     * @param sharing creates the {@link HostLoop}'s rule for sharing a thread, given a supplier of the CPU time of all
-     *     loop threads
+     * @param sharing creates that rule for the {@link HostLoop}, given a supplier of the CPU time of all loop threads
      */
     EventLoops(
             int count, SteadyClock clock, Consumer<Throwable> onDefect, Function<LongSupplier, LongPredicate> sharing) {
         IoHandlerFactory sockets = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        // The JDK's selectors deregister a socket only at their next poll, and a parked loop does not poll.
+        // Sharing a thread needs epoll. The JDK's selectors deregister a socket only at their next poll, which never
+        // comes while the loop's own thread is parked.
         boolean mayShare = count > 1 && Epoll.isAvailable() && SocketLoop.isTimed();
         LongPredicate isShared = mayShare ? sharing.apply(this::busyNanos) : now -> false;
         group = new MultiThreadIoEventLoopGroup(count, new DefaultThreadFactory("jumpmq-loop"), sockets) {
@@ -138,8 +138,8 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * The {@link Coalescing} to which the loop's reads must currently be reported; null for the catalog's loop, which
-     * never pauses.
+     * The {@link Coalescing} that decides whether the loop's thread pauses to let input accumulate. The loop's reads
+     * must be reported to it. Null for the catalog's loop, which never pauses.
      */
     public @Nullable Coalescing coalescing(Loop loop) {
         return thread(loop) instanceof SocketLoop its ? its.sockets().coalescing() : null;
@@ -174,8 +174,8 @@ public final class EventLoops implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         for (int hop = 0; hop < hops; hop++) {
             CountDownLatch done = new CountDownLatch(byExecutor.size());
-            // Waits for the thread's tasks, then for the loop's mailbox, and then for the end of the round, which
-            // passes on the messages that the loop has sent.
+            // Wait for the thread's pending tasks, then for the loop's pending messages, and then for the end of the
+            // current Round of polls, when the loop's batched output is sent.
             byExecutor.forEach((thread, loop) -> thread.execute(
                     () -> loop.submit((CountDownLatch latch) -> loop.atRoundEnd(latch::countDown), done)));
             try {

@@ -34,7 +34,10 @@ class FairLoop extends SingleThreadIoEventLoop {
         return any;
     }
 
-    /** Runs a task when the current {@link Round} ends. Must be called on the thread that runs this loop. */
+    /**
+     * Runs a task when the current {@link Round} ends, which is as soon as a poll finds no input, or after a few polls.
+     * Must be called on the thread that runs this loop.
+     */
     final void atRoundEnd(Runnable task) {
         roundEnds.add(task);
     }

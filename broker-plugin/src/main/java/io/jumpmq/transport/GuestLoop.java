@@ -48,7 +48,10 @@ final class GuestLoop extends SocketLoop {
         return 0;
     }
 
-    /** Makes the calling thread, which must be the owner's thread, run this loop from now on. */
+    /**
+     * Makes the calling thread run this loop from now on. {@code owner} is the loop to which that thread belongs: the
+     * host loop, or this loop itself.
+     */
     void moveIn(SocketLoop owner) {
         runner = Thread.currentThread();
         sockets().attach(owner.sockets());

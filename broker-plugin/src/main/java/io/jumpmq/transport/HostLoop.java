@@ -25,8 +25,8 @@ final class HostLoop extends SocketLoop {
     /**
      * Creates the first loop.
      *
-     * @param isShared decides, given {@link System#nanoTime}, whether the loops share a thread; this loop calls it in
-     *     each {@link Round}
+     * @param isShared decides, given {@link System#nanoTime}, whether all loops run on this loop's thread; it is called
+     *     in each {@link Round}
      */
     HostLoop(Parts parts, LongPredicate isShared) {
         super(parts);

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls an event loop's sockets. It delays a poll briefly when {@link Coalescing} asks for that. While another loop's
- * thread runs this loop, the sockets are registered with that loop's selector. Only the thread that runs the loop may
- * use it.
+ * Polls an event loop's sockets. When polls find little input, {@link Coalescing} may have it pause briefly so that a
+ * batch can form. While another loop's thread runs this loop, the sockets are registered with that loop's selector.
+ * Only the thread that runs the loop may use it.
  */
 final class LoopSockets implements IoHandler {
     private static final Logger LOG = LoggerFactory.getLogger(LoopSockets.class);
@@ -43,7 +43,9 @@ final class LoopSockets implements IoHandler {
         this.onFatal = onFatal;
     }
 
-    /** The {@link Coalescing} to which the size of each read must currently be reported. */
+    /**
+     * The {@link Coalescing} of the thread that now polls these sockets. The size of each read must be reported to it.
+     */
     Coalescing coalescing() {
         return watcher.coalescing;
     }

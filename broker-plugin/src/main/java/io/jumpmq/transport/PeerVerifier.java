@@ -54,7 +54,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         return authorities;
     }
 
-    /** Whether a certificate path that this verifier accepted has since expired. */
+    /** Whether a certificate in any path that this verifier has accepted has since expired. */
     boolean hasExpiredPeer() {
         return clock.millis() > firstExpiryMillis.get();
     }

@@ -3,13 +3,14 @@ package io.jumpmq.transport;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how many polls of a thread share one batch of output to other nodes. A round ends with the first poll that
- * finds no input, so only a busy thread delays its output. Not thread-safe; it has no clock of its own.
+ * A round: consecutive polls of a thread's sockets whose output to other nodes is sent as one batch. A round ends with
+ * the first poll that finds no input, so only a busy thread delays its output. It also ends after a few polls or a time
+ * limit. Not thread-safe; the caller passes the time.
  */
 final class Round {
     static final int MAX_POLLS = 4;
 
-    /** The longest duration of a round. Polls that take this long already produce a full batch. */
+    /** The longest duration of a round. Polls that take this long have produced enough output for one batch. */
     static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private int polls;

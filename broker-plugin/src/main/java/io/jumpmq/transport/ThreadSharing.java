@@ -12,7 +12,7 @@ final class ThreadSharing {
     private static final long SPREAD_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long SHARE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    // The load thresholds, as fractions of one core.
+    // The load thresholds for separating the loops and for joining them again, as fractions of one core.
     private static final double BUSY = 0.7;
     private static final double CALM = 0.5;
 

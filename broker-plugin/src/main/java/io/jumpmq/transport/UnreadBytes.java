@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
  * that frame are copied; the rest of the next read is decoded in place.
  */
 final class UnreadBytes {
-    /** The most that is copied in the hope of completing a frame. If the frame is longer, the whole read is copied. */
+    /**
+     * How many bytes of a new read are copied behind a partial frame, in the hope of completing it. If that is not
+     * enough, the whole read is copied.
+     */
     static final int BRIDGE_BYTES = 4 << 10;
 
     private @Nullable ByteBuf first;

@@ -14,7 +14,9 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** A server must not load the classes of the other commands. */
+/**
+ * Tests that only the command that runs is created, so that a server does not load the classes of the other commands.
+ */
 class CommandCreationTest {
     private final List<String> created = new ArrayList<>();
 

@@ -29,7 +29,7 @@ public final class PingFormat implements MessageFormat {
 
     @Override
     public int number() {
-        return MAX_NUMBER - 1; // The highest format number marks state records.
+        return MAX_NUMBER - 1; // The highest number is reserved for the internal records of StateFormat.
     }
 
     @Override

@@ -25,9 +25,9 @@ class EventLoopsTest {
         assertThatCode(() -> loop.submit((String word) -> {}, "confirmed")).doesNotThrowAnyException();
     }
 
-    /** An acknowledgement goes from its channel's loop to its queue's. */
+    /** This matters because an acknowledgement travels from its channel's loop to its queue's loop. */
     @Test
-    void settleWaitsForMessagesBetweenLoops() {
+    void waitingForTheLoopsToGoIdleIncludesMessagesBetweenLoops() {
         try (EventLoops loops = new EventLoops(2, SteadyClock.ofMachine(), defect -> {})) {
             Loop channel = loops.loops().get(0);
             Loop queue = loops.loops().get(1);
@@ -43,7 +43,7 @@ class EventLoopsTest {
     }
 
     @Test
-    void settleTimesOut() throws InterruptedException {
+    void waitingForTheLoopsToGoIdleTimesOut() throws InterruptedException {
         CountDownLatch free = new CountDownLatch(1);
         try (EventLoops loops = new EventLoops(1, SteadyClock.ofMachine(), defect -> {})) {
             loops.loops().get(0).submit(EventLoopsTest::await, free);

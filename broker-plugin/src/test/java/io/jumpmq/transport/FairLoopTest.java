@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Uses real threads and sockets. On Linux, a byte that is written to a loopback socket can be read as soon as the write
- * returns.
+ * Tests that a loop polls its sockets however many tasks it has. It uses real threads and sockets, and relies on Linux
+ * making a byte on a loopback socket readable as soon as the write returns.
  */
 @EnabledOnOs(OS.LINUX)
 class FairLoopTest {

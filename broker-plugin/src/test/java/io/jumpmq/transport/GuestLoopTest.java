@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Uses real threads and sockets. Each test decides when the loops share a thread. */
+/**
+ * Tests loops that move between their own threads and a shared one: the host loop's thread runs the others, its guests.
+ * It uses real threads and sockets, and each test decides when the loops share a thread.
+ */
 @EnabledOnOs(OS.LINUX)
 @SuppressWarnings("FutureReturnValueIgnored")
 class GuestLoopTest {
@@ -88,7 +91,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void idleLoopsEndTheirRoundOnSharedAndSeparateThreads() throws Exception {
+    void idleLoopsRunTheirDeferredActionsOnSharedAndSeparateThreads() throws Exception {
         for (boolean shared : List.of(true, false)) {
             share(shared);
             assertThat(loops.settle(1, 30_000)).isTrue();
@@ -96,7 +99,7 @@ class GuestLoopTest {
     }
 
     @Test
-    void onASharedThreadOtherLoopsAnswerBeforeTheRoundEnds() throws Exception {
+    void onASharedThreadOtherLoopsAnswerBeforeActionsDeferredUntilIdleRun() throws Exception {
         share(true);
         Loop host = loops.loops().get(0);
         List<String> answers = new ArrayList<>();

@@ -13,20 +13,20 @@ class RoundTest {
     }
 
     @Test
-    void endsWithTheFirstPollThatFindsNothing() {
+    void outputBatchingEndsWithTheFirstPollThatFindsNoInput() {
         assertThat(continuesAfter(true, 0)).isTrue();
         assertThat(continuesAfter(false, 0)).isFalse();
     }
 
     @Test
-    void endsAfterAFewPollsUnderConstantInput() {
+    void outputBatchingEndsAfterAFewPollsUnderConstantInput() {
         for (int poll = 1; poll <= 2 * Round.MAX_POLLS; poll++) {
             assertThat(continuesAfter(true, 0)).isEqualTo(poll % Round.MAX_POLLS != 0);
         }
     }
 
     @Test
-    void endsSoonerIfPollsTakeLong() {
+    void outputBatchingEndsSoonerIfPollsTakeLong() {
         assertThat(continuesAfter(true, Round.MAX_NANOS)).isTrue();
         assertThat(continuesAfter(true, 2 * Round.MAX_NANOS)).isFalse();
     }

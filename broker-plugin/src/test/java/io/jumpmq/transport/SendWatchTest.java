@@ -46,7 +46,7 @@ class SendWatchTest {
     }
 
     @Test
-    void aClosedSocketHasNoExcessBytes() {
+    void aClosedSocketReportsNoUnsentBytes() {
         send(1 << 20);
         assertThat(SendWatch.excessBytes(socket)).isBetween(1L << 19, 1L << 20);
         socket.unsafe().close(socket.newPromise());

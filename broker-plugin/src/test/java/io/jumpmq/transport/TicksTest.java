@@ -42,7 +42,7 @@ class TicksTest {
     }
 
     @Test
-    void aGroupSharesATimerUntilItIsFull() {
+    void ticksShareOneTimerUntilTheirGroupIsFull() {
         Member first = new Member();
         pass(300);
         List<Member> rest = members(Ticks.GROUP_SIZE - 1);
@@ -57,7 +57,7 @@ class TicksTest {
     }
 
     @Test
-    void aMemberThatLeavesDuringItsTickSkipsNoOtherAndFreesItsSlot() {
+    void aTickThatRemovesItselfLetsAllOthersRunAndFreesItsSlot() {
         List<Member> all = members(Ticks.GROUP_SIZE);
         Member leaving = all.get(7);
         leaving.leaves = true;
@@ -69,7 +69,7 @@ class TicksTest {
     }
 
     @Test
-    void anEmptyGroupCancelsItsTimerAndTheNextMemberStartsANewOne() {
+    void removingTheLastTickCancelsTheTimerAndTheNextTickStartsANewOne() {
         Member last = new Member();
         last.group.remove(last);
         last.group.remove(last);

@@ -213,7 +213,7 @@ class TlsAcceptorTest {
     }
 
     @Test
-    void aReloadMayChangeTheProviderAndFreesTheOldContextWithItsLastConnection() throws Exception {
+    void aReloadMaySwitchTlsLibrariesAndFreesTheOldContextWithItsLastConnection() throws Exception {
         install("rsa");
         Tls tls = tls("live", ClientCertificate.NOT_REQUESTED);
         ReferenceCounted last;

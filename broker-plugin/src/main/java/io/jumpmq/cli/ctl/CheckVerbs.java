@@ -119,7 +119,10 @@ final class CheckVerbs {
         ctl.say("A listener for " + field + " " + wanted + " is running on node " + node + ".");
     }
 
-    /** Asks the node's health check, which knows the aliases of protocols. */
+    /**
+     * Whether the node has a listener for this port or protocol. It asks the node's health check, which also accepts
+     * the other names of a protocol.
+     */
     private static boolean listens(CtlCommand ctl, String field, String wanted) {
         try {
             ctl.client().get(ManagementClient.path("health", "checks", field + "-listener", wanted));

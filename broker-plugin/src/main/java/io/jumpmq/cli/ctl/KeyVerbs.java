@@ -130,8 +130,8 @@ final class KeyVerbs {
     }
 
     /**
-     * Skips a key's first message. The key may advance while the operator is asked to confirm, so the request names the
-     * message that was first when the command began.
+     * Skips a stuck key's first message. Another message may become the key's first while the operator is asked to
+     * confirm, so the request names the one that was first when the command began.
      */
     private static void skip(QueuesCommand command, List<String> arguments) {
         String path = path(command, arguments, "skip");

@@ -24,8 +24,8 @@ final class ParameterVerbs {
     }
 
     /**
-     * Lists the parameters. A report passes {@code withShovels} as false, because the values of shovels contain
-     * passwords.
+     * Lists the parameters. The {@code report} verb passes {@code withShovels} as false, because the values of shovels
+     * contain passwords.
      */
     static void list(CtlCommand ctl, boolean withShovels) {
         ctl.banner("Listing runtime parameters for vhost \"" + ctl.vhost + "\" ...");
@@ -53,7 +53,8 @@ final class ParameterVerbs {
         } catch (CtlException quotingTheValue) {
             throw CtlException.usage("the value must be a valid JSON object");
         }
-        // As with rabbitmqctl, a shovel does not depend on the permissions of the administrator who runs the command.
+        // The empty declared_by lets the shovel run whatever the permissions of the user who runs this command, as with
+        // rabbitmqctl.
         ctl.client().put(path(ctl, arguments.get(0), arguments.get(1)), Map.of("value", value, "declared_by", ""));
     }
 

@@ -71,8 +71,8 @@ public final class QueuesCommand extends VerbCommand {
     boolean dryRun;
 
     /**
-     * Treats {@code --key --hex ff00} as {@code --key ff00 --hex}, because {@code stuck} lists a binary key in that
-     * form.
+     * Treats {@code --key --hex ff00} as {@code --key ff00 --hex}, so that a binary key can be pasted as the {@code
+     * stuck} verb prints it.
      */
     static final class ListedKey implements CommandLine.IParameterPreprocessor {
         @Override
@@ -143,7 +143,10 @@ public final class QueuesCommand extends VerbCommand {
         return () -> known.action().run(this, arguments);
     }
 
-    /** Refuses an option that this verb does not support, because ignoring it would do more than the user asked. */
+    /**
+     * Refuses an option that this verb does not support. Ignoring it could make the verb affect more than the user
+     * intended.
+     */
     private static void requireSupport(Entry verb, String option, boolean isGiven) {
         if (isGiven && !verb.usage().contains(option)) {
             throw CtlException.usage(verb.name() + " has no option " + option + ". Usage: " + verb.usage());

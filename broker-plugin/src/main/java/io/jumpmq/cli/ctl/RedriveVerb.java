@@ -8,7 +8,10 @@ import io.jumpmq.cli.http.ManagementException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** {@code jumpmq queues redrive}: requests one batch after another, and adds up their results. */
+/**
+ * {@code jumpmq queues redrive}: has the broker move dead letters back, one batch after another, and adds up the
+ * results.
+ */
 final class RedriveVerb {
     private final QueuesCommand command;
     private final Map<String, Long> returned = new TreeMap<>();

@@ -20,8 +20,8 @@ final class ReplicaVerbs {
     private static final String REPORT = "?report=true";
 
     /**
-     * The query that makes a request wait until all nodes have applied its change. Only then can the leader's node
-     * report the change's progress.
+     * The query string that makes a request wait until all nodes have applied its catalog change. Only then can the
+     * node with the queue's leader report the change's progress.
      */
     private static final String AWAIT = "?await=all";
 

@@ -43,10 +43,16 @@ import picocli.CommandLine.Spec;
 public abstract class VerbCommand implements Callable<Integer> {
     static final long POLL_MILLIS = 200;
 
-    /** Errors of the API that mean invalid data, although RabbitMQ's statuses for them do not say so. */
+    /**
+     * The API's error names that get the exit code for invalid data, although their HTTP statuses, which match
+     * RabbitMQ's, would give another code.
+     */
     private static final Set<String> INVALID_DATA = Set.of("unknown_node", "invalid_pattern");
 
-    /** The verbs that health checks and shutdown hooks use. They must work whichever users exist. */
+    /**
+     * The verbs that health checks and shutdown hooks use. They prefer the node's local login, so that they work
+     * whichever users exist.
+     */
     private static final Pattern NEEDS_NO_USER = Pattern.compile(
             "(check|await)_.*|ping|status|cluster_status|node_health_check|alarms|listeners|drain|revive");
 

@@ -16,7 +16,10 @@ import java.util.function.Consumer;
  * consumers. Some keys are hot, one consumer is slow, and one key fails for a while.
  */
 final class ComparisonDemo {
-    /** How long the comparison runs. The balancer moves buckets once a second, and needs several rounds. */
+    /**
+     * How long the comparison runs. The elastic queue moves buckets between consumers once a second, and needs several
+     * such moves to even out the load.
+     */
     private static final int SECONDS = 14;
 
     private static final int MESSAGES_PER_SECOND = 100;

@@ -104,7 +104,7 @@ public final class DemoCommand implements Callable<Integer> {
             if (!isJumpMq) {
                 return List.of(showRing(connection, false));
             }
-            // The broker measures this load while the other demos run.
+            // Started first, so that the broker measures the balance demo's load while the other demos run.
             BalanceDemo balance = new BalanceDemo(connection);
             List<Finding> findings = new ArrayList<>(compareIfSupported(connection));
             say("\nA ring spreads keys by weight, and moves few of them when it changes\n");
@@ -116,8 +116,8 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     /**
-     * Runs the comparison demo, unless the broker refuses the queue type. An older JumpMQ, or a cluster during its
-     * upgrade, does so, and can still run the other demos.
+     * Runs the comparison demo, unless the broker refuses {@code x-queue-type=elastic}. An older JumpMQ, or a cluster
+     * during its upgrade, refuses it but can still run the other demos.
      */
     private List<Finding> compareIfSupported(Connection connection) throws Exception {
         try {

@@ -104,7 +104,10 @@ final class KeyedWorkload implements AutoCloseable {
         this.publishing = connection.createChannel();
     }
 
-    /** An exclusive queue with quick consumers. It ends with the connection, so it need not be closed. */
+    /**
+     * Creates a workload on an exclusive queue, with consumers that take no time. The queue is deleted with the
+     * connection, so the workload need not be closed.
+     */
     static KeyedWorkload onQueue(Connection connection, Map<String, Object> arguments, int keys) throws IOException {
         Kind kind = arguments.containsKey("x-elastic") ? Kind.ELASTIC_QUEUE : Kind.PLAIN_QUEUE;
         KeyedWorkload workload = new KeyedWorkload(connection, kind, keys, new QuickHandler());

@@ -4,8 +4,9 @@ import java.util.BitSet;
 import java.util.function.LongSupplier;
 
 /**
- * The consumers of one side of {@link ComparisonDemo}: one is slow, and one key fails for a while. This class also
- * measures the backlog and the delays. Messages are numbered from 0 in the order of publishing.
+ * Simulates the consumers of the ring or of the elastic queue in {@link ComparisonDemo}: one is slow, and one key fails
+ * for a while. This class also measures the backlog and the delays. Messages are numbered from 0 in the order of
+ * publishing.
  */
 final class TroubledFleet implements KeyedWorkload.Handler {
     static final int CONSUMERS = 8;
@@ -25,12 +26,12 @@ final class TroubledFleet implements KeyedWorkload.Handler {
     static final int FAILING_KEY = 9;
 
     /**
-     * The state at one moment.
+     * The measurements at one moment.
      *
      * @param backlog the messages that are published and not yet processed
      * @param waitMillis the age of the oldest of these, apart from those of the failing key
-     * @param keysHeldUp the other keys with a message that waited while its consumer failed twice in a row, so that a
-     *     retry went ahead of it. A message counts once it is processed.
+     * @param keysHeldUp the number of other keys that the failing key has delayed: one of their messages waited while
+     *     its consumer failed twice in a row. A key is counted once that message is processed
      */
     record Reading(int processed, int backlog, long waitMillis, int failures, int keysHeldUp) {}
 
@@ -43,10 +44,13 @@ final class TroubledFleet implements KeyedWorkload.Handler {
     private final BitSet done = new BitSet();
     private final BitSet keysHeldUp = new BitSet();
 
-    /** By consumer, how many messages were published when its last attempt failed; 0 if that succeeded. */
+    /**
+     * For each consumer, the number of messages that had been published when its last attempt failed; 0 if that attempt
+     * succeeded.
+     */
     private final int[] publishedAtFailure = new int[CONSUMERS + 1];
 
-    /** By consumer, the messages below this number have waited through two of its failures in a row. */
+    /** For each consumer, a message number. Messages below it have waited while the consumer failed twice in a row. */
     private final int[] heldUpBelow = new int[CONSUMERS + 1];
 
     private int published;

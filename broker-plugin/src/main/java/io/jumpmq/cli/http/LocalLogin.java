@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a command reaches a node on its own machine without a user. Like RabbitMQ's Erlang cookie, the secret is in a
- * file that only the node's account can read. A loopback address alone proves nothing: a proxy's requests have one too.
+ * The port and secret with which a command reaches a node on the same machine without a user name and password. Like
+ * RabbitMQ's Erlang cookie, the secret is in a file that only the node's account can read. Trusting loopback
+ * connections would not be safe, because a local proxy's requests come from that address too.
  *
  * @param pid the node's process
  * @param port a loopback port of the HTTP API that accepts only this secret

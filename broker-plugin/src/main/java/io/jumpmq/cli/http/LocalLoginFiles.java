@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The files in which nodes write their {@link LocalLogin} and commands find it. Each management listener has a file
  * that is named after its address, so a command never reaches the wrong node.
  *
- * @param exclusive whether the directory belongs to a single node, which is then the default at any address
+ * @param exclusive whether the directory belongs to a single node. A command without a URI then uses that node,
+ *     whatever its address
  */
 public record LocalLoginFiles(Path directory, boolean exclusive) {
     /** The environment variable that names a single node's directory. */

@@ -80,7 +80,7 @@ public final class ManagementClient {
         return base;
     }
 
-    /** Names the node that requests go to, for messages. */
+    /** Names the node that requests go to, for use in error messages. */
     public String target() {
         return local.get()
                 .map(login -> "the local node with PID " + login.pid())

@@ -18,7 +18,7 @@ final class BasicPublisher extends Publisher implements Link.Receiver {
 
     private final Link link;
 
-    /** All messages before this one are settled. */
+    /** All messages with lower numbers have been acked or nacked. */
     private long low = 1;
 
     BasicPublisher(Link link, Plan plan, Meter meter, Run run, long seed) {

@@ -74,7 +74,8 @@ final class DrainWait {
     }
 
     /**
-     * Waits for the latest change to the weight of one of these destinations, and returns the exit code.
+     * Finds the latest ring change to the weight of one of these destinations, and waits until the queues that lost
+     * keys in it have no messages from before it. Returns the exit code.
      *
      * @param upToEpoch later changes do not count
      */

@@ -85,7 +85,10 @@ public final class ElasticCommands {
             console.print(tables.format(columns, documents, style, output.hasHeaders()));
         }
 
-        /** Prints a whole document, as JSON or as a report, or else the rows of its members. */
+        /**
+         * Prints the document as JSON or as the text report. In the other output styles, prints a row for each of the
+         * queue's members.
+         */
         void print(JsonNode document, Supplier<String> report, List<String> columns) {
             Style style = style(Style.text);
             switch (style) {

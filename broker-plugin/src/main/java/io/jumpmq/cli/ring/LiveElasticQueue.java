@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** An elastic queue of a running broker. In a map of weights, null removes the weight that an operator has set. */
+/**
+ * Reads and changes an elastic queue of a running broker, over the management API. In a map of weights, null removes
+ * the weight that an operator has set.
+ */
 final class LiveElasticQueue {
     private final ManagementClient client;
     private final String queuePath;

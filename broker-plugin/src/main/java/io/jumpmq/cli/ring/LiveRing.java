@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The ring of an exchange of a running broker. */
+/** Reads and changes a ring of a running broker, over the management API. */
 public final class LiveRing {
     /** The statuses with which versions of RabbitMQ answer a path that they lack. */
     private static final Set<Integer> UNKNOWN_ROUTE = Set.of(400, 404, 405, 406);
@@ -81,7 +81,10 @@ public final class LiveRing {
         return get(path("history"));
     }
 
-    /** For each queue that lost keys in a change, a position above all its messages from before that change. */
+    /**
+     * For each queue that lost keys in the change with this epoch, a mark: a position above all its messages from
+     * before that change.
+     */
     JsonNode marks(long epoch) {
         return client.get(ManagementClient.path("rings", vhost, exchange, "history", Long.toString(epoch), "marks"));
     }
@@ -143,12 +146,18 @@ public final class LiveRing {
                 ManagementClient.path("rings", vhost, exchange) + "?if_epoch=" + ifEpoch + pauses(ignoresPauses), file);
     }
 
-    /** The query parameter without which the broker refuses a change that moves a paused key. */
+    /**
+     * The query parameter that lets a change move a key whose deliveries an operator has paused. Without it the broker
+     * refuses such a change.
+     */
     private static String pauses(boolean areIgnored) {
         return areIgnored ? "&ignore_pauses=true" : "";
     }
 
-    /** Removes queues if the ring still has this epoch, and has the broker move their messages. */
+    /**
+     * Retires queues if the ring still has this epoch: the broker takes them off the ring, and moves their messages to
+     * the keys' new queues.
+     */
     void retire(List<String> queues, long ifEpoch, boolean ignoresPauses) {
         client.post(
                 path("retirements") + "?ignore_pauses=" + ignoresPauses, Map.of("queues", queues, "if_epoch", ifEpoch));
@@ -162,7 +171,10 @@ public final class LiveRing {
         client.delete(ManagementClient.path("rings", vhost, exchange, "retirements", queue));
     }
 
-    /** Ends the waits of an ordered ring. */
+    /**
+     * Ends the ring waits of an ordered ring, so that queues deliver moved keys without waiting for the keys' old
+     * queues.
+     */
     JsonNode release() {
         document(); // Throws a clearer error for a missing exchange, or a broker without rings.
         return client.post(path("release"), Map.of());
@@ -176,7 +188,8 @@ public final class LiveRing {
             throw new RefusedException("cannot count the messages of queue '" + queue + "': its node "
                     + told.path("node").asText() + " is unreachable; retry when it is running");
         } else if (told.path("move").isObject() && !told.path("move").has("bytes_left")) {
-            // An earlier release splits a moving queue between two nodes, so its count is not exact.
+            // A node of an earlier release keeps a moving queue's messages on two nodes, so the count would not be
+            // exact.
             throw new RefusedException(
                     "queue '" + queue + "' is moving; retry when 'jumpmq cluster status' no longer lists it");
         }

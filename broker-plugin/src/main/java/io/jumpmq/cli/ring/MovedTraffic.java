@@ -27,8 +27,8 @@ final class MovedTraffic {
     }
 
     /**
-     * The forecast for a change of a ring file. It has no traffic figures, only the warnings that follow from the
-     * buckets.
+     * The forecast for a change of a ring file. A file has no traffic, so it contains only the warnings that can be
+     * derived from the ring's buckets.
      */
     static MovedTraffic ofFile(RingChange<String> change) {
         return of(Json.MAPPER.valueToTree(Map.of("warnings", new RingWarnings<>(change, RingFile::shown).ofBuckets())));
@@ -50,7 +50,7 @@ final class MovedTraffic {
         return share.isNumber() ? OptionalDouble.of(share.asDouble()) : OptionalDouble.empty();
     }
 
-    /** Whether a key that is paused in its queue may move to another. */
+    /** Whether the change may move a key that an operator has paused in its current queue. */
     boolean movesPausedKeys() {
         return !PauseReport.moving(preview).isEmpty();
     }
@@ -63,7 +63,10 @@ final class MovedTraffic {
         return RingReport.percent(keyShare) + " of all keys move" + textAfter(", with");
     }
 
-    /** Ends a line with the share of messages, if that is known, and adds the lines for hot keys. */
+    /**
+     * Returns the end of a line that the caller has begun: the conjunction and the share of messages that move, if that
+     * is known. A line for each hot key that moves follows.
+     */
     String textAfter(String conjunction) {
         StringBuilder text = new StringBuilder();
         share().ifPresent(

@@ -4,15 +4,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** The waits of an ordered ring, current and expected, as text. */
+/**
+ * Formats an ordered ring's current and expected ring waits, in which a moved key's new queue waits for its old one.
+ */
 final class OrderReport {
     private static final int MAX_NAMES = 5;
 
     private OrderReport() {}
 
     /**
-     * Describes the waits in a ring's document; empty if the ring is not ordered, or if no queue waits and order was
-     * never given up.
+     * Describes the ordering state in a ring's document: the wait timeout of an ordered ring, a warning if a wait has
+     * ended early and keys may be out of order, and the current waits. Empty if none of these applies.
      */
     static String waits(JsonNode ring) {
         StringBuilder text = new StringBuilder();
@@ -57,7 +59,7 @@ final class OrderReport {
         return text.isEmpty() ? "" : "\n" + text;
     }
 
-    /** Why a ring gave up a wait, from an entry of {@code lost_order}. */
+    /** Why a ring wait ended before the old queue had finished its messages, from an entry of {@code lost_order}. */
     static String cause(JsonNode lost) {
         String queue = RingReport.printable(lost.path("queue").asText());
         String wait = "the wait for " + queue;

@@ -4,7 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.function.Function;
 
-/** The paused keys that a ring change would take from their queues, or has taken, as text. */
+/**
+ * Formats warnings about keys that an operator has paused in a queue, and that a ring change routes elsewhere. The
+ * pause does not follow the key.
+ */
 final class PauseReport {
     private static final int MAX_KEYS = 10;
 
@@ -21,7 +24,10 @@ final class PauseReport {
                 "A pause does not follow its key: the new queue delivers the key's later messages.\n");
     }
 
-    /** Describes the pauses that earlier changes left behind, from a ring's document; empty if there are none. */
+    /**
+     * Describes the keys that are still paused in a queue to which the ring no longer routes them; empty if there are
+     * none.
+     */
     static String leftBehind(JsonNode ring) {
         String text = lines(
                 ring.path("paused_keys")

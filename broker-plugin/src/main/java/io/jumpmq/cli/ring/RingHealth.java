@@ -130,7 +130,7 @@ final class RingHealth {
         return text.toString();
     }
 
-    /** A line if the messages do not follow the weights; otherwise empty. */
+    /** A warning line if the messages are spread much less evenly than the weights intend; otherwise empty. */
     String loadWarning() {
         return RingReport.unevenLoad(ring.path("load"))
                 .map(text -> "WARNING: " + text + ".\n")

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code jumpmq ring release}: ends the waits of an ordered ring. */
+/** {@code jumpmq ring release}: ends the ring waits of an ordered ring, so that queues deliver moved keys at once. */
 @Command(
         name = "release",
         description = {

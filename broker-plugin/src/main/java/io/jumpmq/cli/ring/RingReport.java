@@ -180,8 +180,8 @@ public final class RingReport {
     }
 
     /**
-     * Describes a plan for a ring file. A ring with RabbitMQ's algorithm may run on RabbitMQ, so its plan also shows
-     * the movement there.
+     * Describes a planned change of weights for a ring file. If the ring uses RabbitMQ's hash algorithm, it also shows
+     * which keys the same change would move on RabbitMQ.
      */
     static String planOfFile(String title, RingPlan<String> plan, List<String> weights, Format format) {
         RingState<String> before = plan.change().before();
@@ -351,7 +351,7 @@ public final class RingReport {
     private static Set<String> ordered(Set<String> order, List<String> names) {
         Set<String> ordered = new LinkedHashSet<>(order);
         ordered.retainAll(new HashSet<>(names));
-        ordered.addAll(names); // Appends the entry for "no destination", which is in neither ring.
+        ordered.addAll(names); // Also adds the name for "no destination", which is in neither ring.
         return ordered;
     }
 
@@ -418,7 +418,7 @@ public final class RingReport {
                 : String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 
-    /** A bar of up to {@link #BAR_WIDTH} cells, in eighths. */
+    /** Draws a bar of up to {@link #BAR_WIDTH} characters, with a resolution of an eighth of a character. */
     public static String bar(double part) {
         int eighths = (int) Math.round(Math.max(0, Math.min(1, part)) * BAR_WIDTH * 8);
         String rest = eighths % 8 == 0 ? "" : String.valueOf((char) ('█' + 8 - eighths % 8));

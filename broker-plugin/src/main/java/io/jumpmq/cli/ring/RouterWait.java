@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options with which a command waits until routers have its change. */
+/** The options with which a command waits until all routers have applied its catalog change. */
 final class RouterWait {
     private static final Pattern PERCENT = Pattern.compile("(100|[1-9]?[0-9](\\.[0-9]{1,3})?)%");
     private static final long POLL_MILLIS = 100;

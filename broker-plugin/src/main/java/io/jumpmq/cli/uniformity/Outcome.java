@@ -28,7 +28,7 @@ record Outcome(
         @Nullable Double maxLoad,
         @Nullable RingLoad load) {
 
-    /** A key with at least this share of the messages. */
+    /** A hot key, with its share of the messages and its destination. */
     record HotKey(String key, double share, String destination) {}
 
     /** One test case of the JUnit report. */

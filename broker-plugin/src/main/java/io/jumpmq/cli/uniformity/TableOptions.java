@@ -50,7 +50,8 @@ final class TableOptions {
     /**
      * The table's layout; null for a plain list.
      *
-     * @param judgesLoad whether the result would be wrong if counts were mistaken for a part of their keys
+     * @param judgesLoad whether the command checks message counts, which would be wrong if a count column were read as
+     *     part of the key
      */
     KeyTable.@Nullable Layout layout(List<String> lines, boolean judgesLoad, Console console) {
         boolean isAsked = column != null || countColumn != null || delimiter != null || header != null;

@@ -74,7 +74,8 @@ record TableShape(Delimiter delimiter, int firstLine, List<List<String>> rows) {
     }
 
     /**
-     * Whether the first row is a header: it has no number, and it has a common title or a text above a numeric column.
+     * Whether the first row is a header: it contains no number, and it has either a usual title for a key or count
+     * column, or a text above a numeric column.
      */
     boolean hasHeader() {
         List<String> titles = titles();

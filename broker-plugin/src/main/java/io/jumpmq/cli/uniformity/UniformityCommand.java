@@ -183,7 +183,10 @@ public final class UniformityCommand implements Callable<Integer> {
         return result.passed() ? ExitCodes.OK : ExitCodes.NO;
     }
 
-    /** The owner of each bucket: {@code owners[bucket]} is an index into the names and weights. */
+    /**
+     * The ring that the keys are tested against. {@code owners[bucket]} is the index of the bucket's destination in the
+     * names and weights.
+     */
     @SuppressWarnings("ArrayRecordComponent") // Private, and never compared.
     private record Target(HashAlgorithm algorithm, List<String> names, int[] weights, int[] owners) {
         int ownerOf(long hash) {

@@ -17,7 +17,10 @@ import java.util.OptionalLong;
 
 /** A consumer of a channel. It subscribes to its queue, and receives the deliveries on the connection's loop. */
 final class ChannelConsumer implements Subscriber, Unacked.Source {
-    /** Written bytes are reported to the queue in batches of this size, not for each message. */
+    /**
+     * The queue limits how many bytes are in flight to a consumer. Bytes written to the socket are reported to it in
+     * batches of this size, not for each message.
+     */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
     private final QueueRecord queueRecord;
@@ -39,7 +42,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     private int prefetch;
 
-    /** Credit that was given to the queue, and has been neither used by a delivery nor returned. */
+    /**
+     * The deliveries that the queue may still make under the channel's global prefetch limit: credit that it was given,
+     * and has neither used nor returned.
+     */
     private int credit;
 
     /** The exchange of the last delivery, cached because the next delivery usually has the same one. */
@@ -47,7 +53,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     private byte[] exchangeBytes = {};
 
-    /** Whether deliveries use up credit. This changes only when the queue has confirmed the change. */
+    /**
+     * Whether deliveries use up credit, as they do under a global prefetch limit. This changes only when the queue has
+     * confirmed the change.
+     */
     private boolean needsCredit;
 
     /**
@@ -62,8 +71,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private long deliveryCount;
 
     /**
-     * The highest delivery tag that the consumer has acknowledged or rejected without requeueing. Its application has
-     * therefore seen all earlier deliveries.
+     * The highest delivery tag that the consumer has acknowledged or rejected without requeueing. The client
+     * application is assumed to have seen all earlier deliveries.
      */
     private long finishedTag;
 
@@ -160,7 +169,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return deliveryTag > finishedTag;
     }
 
-    /** Stops further deliveries until {@link #resume}, provided that the consumer has an unsettled delivery. */
+    /**
+     * Lowers the prefetch limit to 1 until {@link #resume}. This stops further deliveries while the consumer has an
+     * unsettled one.
+     */
     void pause() {
         queue.setPrefetch(loop, number, 1);
     }
@@ -178,12 +190,18 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         queue.setPrefetch(loop, number, prefetch);
     }
 
-    /** Tells the queue whether deliveries need credit. Deliveries made under the old rule may still be in flight. */
+    /**
+     * Tells the queue whether each delivery needs credit, as it does under a global prefetch limit. Deliveries from
+     * before the change may still be in flight.
+     */
     void limit(boolean limited) {
         queue.requireCredit(loop, number, limited);
     }
 
-    /** Gives the queue credit for one message, which it must use at once or return. */
+    /**
+     * Allows the queue one delivery under the global prefetch limit. The queue must use this credit at once or return
+     * it.
+     */
     void giveCredit() {
         credit++;
         queue.credit(loop, number, 1, true);
@@ -226,7 +244,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         return writtenBytes >= RETURN_AT_BYTES;
     }
 
-    /** Reports the written bytes to the queue, if there are enough for a batch. */
+    /**
+     * Reports the bytes written to the socket, if there are enough for a batch, so that the queue may send as many
+     * more.
+     */
     void returnWindow() {
         if (writtenBytes >= RETURN_AT_BYTES) {
             queue.written(loop, number, writtenBytes);

@@ -57,13 +57,16 @@ final class ChannelConsuming {
     private int consumerPrefetch;
     private boolean windowsDue;
 
-    /** Whether any consumer has written bytes to report. This avoids visiting all consumers after each write. */
+    /**
+     * Whether any consumer has a batch of written bytes to report to its queue. This avoids visiting all consumers
+     * after each write.
+     */
     private boolean owesWindows;
 
     private record Waiting(ChannelConsumer consumer, Delivery delivery) {
         /**
          * The memory to charge to the connection for this delivery. It is 0 unless the delivery is auto-acknowledged,
-         * in which case the queue no longer counts it.
+         * because the queue still accounts for an unacknowledged message.
          */
         int heldBytes() {
             return consumer.noAck() ? delivery.message().footprint() : 0;
@@ -190,7 +193,7 @@ final class ChannelConsuming {
         }
         prefetch.gone(consumer);
         if (why == Cancellation.QUEUE_UNREACHABLE && connection.onQueueUnreachable()) {
-            return; // Clients do not recover a consumer that was cancelled.
+            return; // The connection is closing. Clients recover from that, but not from basic.cancel.
         } else if (connection.wantsCancels()) {
             writeAllOf(consumer);
             channel.send(new Method.BasicCancel(consumer.tag(), true));
@@ -282,7 +285,7 @@ final class ChannelConsuming {
             try {
                 write(consumer, delivery);
             } catch (OutOfMemoryError e) {
-                await(consumer, delivery); // The waiting deliveries are returned to their queues.
+                await(consumer, delivery); // Listed as waiting, so that the close requeues it.
                 connection.outOfMemory(e);
             }
         }
@@ -370,8 +373,8 @@ final class ChannelConsuming {
     }
 
     /**
-     * Reports the written bytes to the queues. If the socket is full, {@link ConnectionMachine#onWritable} does so
-     * later.
+     * Tells the queues how many bytes of their deliveries were written, so that they may send more. If the socket is
+     * full, {@link ConnectionMachine#onWritable} does so later.
      */
     void returnWindows() {
         if (owesWindows && connection.output().isWritable()) {
@@ -423,8 +426,8 @@ final class ChannelConsuming {
     }
 
     /**
-     * Returns the consumers and deliveries to their queues. Then waits again for each queue whose deliveries were still
-     * in flight, until those have been returned too.
+     * Cancels the collected consumers and requeues their deliveries. Deliveries that were still in flight are sent back
+     * when they arrive, so this then waits for those queues again, and finally runs {@code then}.
      */
     private void send(HandBack handBack, Departure departure, Runnable then) {
         if (handBack.isEmpty()) {

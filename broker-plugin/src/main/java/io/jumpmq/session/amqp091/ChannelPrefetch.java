@@ -4,7 +4,8 @@ import java.util.ArrayDeque;
 
 /**
  * The prefetch limit that all consumers of a channel share (global QoS). Unsettled deliveries are always counted, so a
- * limit applies from the moment it is set. While there is a limit, queues need credit for each delivery.
+ * limit applies from the moment it is set. While there is a limit, a queue must get a permit from this class, called
+ * credit, for each delivery.
  *
  * <p>As in RabbitMQ, auto-acknowledging consumers also wait while the limit is reached, although their deliveries do
  * not count. A basic.get delivery counts only if it was already unsettled when the limit was set.

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles a channel's publishes, from basic.publish to the confirm or return. Belongs to its connection's loop. */
 final class ChannelPublishing {
-    /** Ten years, in milliseconds. */
+    /** The largest valid expiration: ten years, in milliseconds. */
     private static final BigInteger MAX_EXPIRATION = BigInteger.valueOf(315_360_000_000L);
 
     private final ChannelMachine channel;
@@ -108,8 +108,8 @@ final class ChannelPublishing {
     }
 
     /**
-     * A message that arrived during an alarm, and waits for its end. Nothing is decoded after it, so the channel's
-     * publish arguments stay valid.
+     * A message that is held back until an alarm ends. Decoding stops meanwhile, so the channel's {@link
+     * PublishArguments} still describe this message.
      */
     private final class ParkedMessage implements PublishGate.Parked {
         private final Message message;
@@ -241,7 +241,10 @@ final class ChannelPublishing {
         channel.<Message>guarded(returned -> writer.giveBack(returned, why)).receive(DeadLetter.forClients(message));
     }
 
-    /** Publishes a message of a committed transaction to the queues that now have the names to which it was routed. */
+    /**
+     * Publishes a message of a committed transaction. It normally goes to the queues in {@code names}, to which it was
+     * routed at basic.publish; they are looked up again by name.
+     */
     void commit(
             ExchangeRecord exchange,
             Message message,

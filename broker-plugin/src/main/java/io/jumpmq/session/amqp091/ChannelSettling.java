@@ -112,7 +112,9 @@ final class ChannelSettling {
             onFetched(source, get.noAck(), reply.orThrow(queue));
         });
         Runnable fetch = () -> source.queue().get(loop, get.noAck(), answer);
-        if (queue.isElastic()) { // Its bucket is held until the acknowledgement arrives.
+        // An elastic queue withholds the next message of a bucket until the previous one is acknowledged, so deferred
+        // acknowledgements must reach it first.
+        if (queue.isElastic()) {
             connection.ackBarrier().afterSettlements(source.queue(), fetch);
         } else {
             fetch.run();
@@ -179,9 +181,9 @@ final class ChannelSettling {
     }
 
     /**
-     * Returns the settlement to apply for the one that the client sent. After basic.cancel, a requeue only hands back a
-     * prefetched delivery, and does not count as a failure. The exception is a client that cancels after a single
-     * delivery: it polls, and processes the message afterwards.
+     * Returns the settlement to apply in place of the one that the client sent. After basic.cancel, a requeue only
+     * hands back a prefetched delivery, and does not count as a failure. It does count if the client cancelled after a
+     * single delivery, because such a client polls, and processes the message after the cancel.
      */
     private Settlement meaning(long tag, Unacked delivery, Settlement said) {
         ChannelConsumer consumer = delivery.consumer();
@@ -193,8 +195,8 @@ final class ChannelSettling {
     }
 
     /**
-     * Whether the application may never have seen this delivery, and its queue distinguishes such a return from a
-     * failure.
+     * Whether the client application may never have seen this delivery, and its queue does not count the requeue of an
+     * unseen delivery as a failure.
      */
     private static boolean mayBeUnseen(long tag, Unacked delivery) {
         ChannelConsumer consumer = delivery.consumer();

@@ -60,8 +60,8 @@ final class ChannelTopology {
     }
 
     /**
-     * Whether the user has no topic permissions for the exchange. If there are any, the check depends on the exchange's
-     * type, which a pending change may alter.
+     * Whether no topic permissions are set for this user and exchange. If there are any, a binding's permission check
+     * depends on the exchange's type, which a pending change may alter.
      */
     private boolean isFreeOfTopics(String exchange) {
         return connection.authorization().hasNoTopics(exchange);
@@ -167,7 +167,9 @@ final class ChannelTopology {
         }
         connection.authorization().requireQueueDeclaration(name, declare.arguments());
         connection.context().broker().counters().events().count(NodeCounters.Event.QUEUE_DECLARED);
-        lastQueue = name; // Set early for pipelined methods; a refusal closes the channel anyway.
+        // Set before the catalog answers, because a pipelined method may refer to the last declared queue. A refusal
+        // closes the channel anyway.
+        lastQueue = name;
         Command.DeclareQueue command = new Command.DeclareQueue(
                 connection.vhost().name(),
                 name,

@@ -11,8 +11,8 @@ final class ConfirmMode implements ChannelMode, ConfirmWindow.Output {
     static final int FEW = 16;
 
     /**
-     * How long a larger number of out-of-order confirms may wait. A ring's queues answer one after another, so after a
-     * short wait one frame can confirm all messages.
+     * How long out-of-order confirms are delayed when there are more than {@link #FEW}. A ring's queues answer one
+     * after another, so after a short wait one basic.ack with {@code multiple} can confirm all messages.
      */
     private static final long OVERTAKING_MILLIS = 1;
 

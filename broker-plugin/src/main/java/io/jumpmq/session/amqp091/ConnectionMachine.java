@@ -114,7 +114,8 @@ final class ConnectionMachine extends PacedConnection<ConnectionState> {
             send(0, new Method.ConnectionCloseOk());
             return;
         }
-        suspend(); // A second close must also wait until the deliveries are requeued.
+        // Stop decoding, so that a second connection.close is not answered before the deliveries are requeued.
+        suspend();
         leave(Departure.closed(context()), () -> {
             send(0, new Method.ConnectionCloseOk());
             resume();

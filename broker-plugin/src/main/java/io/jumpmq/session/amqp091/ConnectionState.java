@@ -25,7 +25,8 @@ interface ConnectionState extends Stage {
     }
 
     /**
-     * Whether an error must wait until all earlier methods have been answered. The faulty frame is then decoded again.
+     * Whether a protocol error must not be reported until all earlier methods have been answered. The faulty frame is
+     * then decoded again.
      */
     default boolean defersMistakes() {
         return false;
@@ -59,15 +60,15 @@ interface ConnectionState extends Stage {
     }
 
     /**
-     * The broker has sent or answered connection.close, and ignores all other frames.
+     * The broker has sent or answered connection.close, and discards all other frames.
      *
-     * @param wasBlocked whether an alarm had blocked the connection, so that the client may have sent its messages long
-     *     before
+     * @param wasBlocked whether an alarm had blocked the connection. If so, the discarded publishes are counted as
+     *     dropped, because the client may have sent them long before the close
      */
     record Closing(ConnectionMachine machine, long sinceMillis, boolean wasBlocked) implements ConnectionState {
         @Override
         public void onMethod(
-                Method method) {} // Discards frames that were still in flight, and counts blocked publishes as dropped.
+                Method method) {} // Discards methods that were still in flight.
 
         @Override
         public void onChannelFrame(InboundFrames frame) {

@@ -27,8 +27,8 @@ final class ContentAssembly {
     private static final byte[] NO_BODY = {};
 
     /**
-     * Once one part in this many of a body has arrived, the whole body is allocated, so that the array need not be
-     * copied again.
+     * Once this fraction (1/n) of a body has arrived, its announced size is trusted and the whole array is allocated,
+     * so that it need not be copied again.
      */
     private static final int TRUSTED_PART = 16;
 

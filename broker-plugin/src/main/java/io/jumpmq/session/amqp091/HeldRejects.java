@@ -69,9 +69,9 @@ final class HeldRejects {
     }
 
     /**
-     * Handles basic.cancel. The held rejects of that consumer are released without a failure, because the application
-     * had not seen those deliveries. The exception is a reject that precedes a delivery which the client has kept, if a
-     * still later one was rejected: the application had got past it, so it counts as a failure.
+     * Handles basic.cancel. The consumer's held rejects are requeued without counting a failure, because the
+     * application had not seen those deliveries. There is one exception: if a delivery between two rejected ones is
+     * still unsettled, the application is taken to be working on it, so the rejects before it count as failures.
      */
     void onCancel(ChannelConsumer cancelled) {
         if (cancelled != consumer) {

@@ -8,9 +8,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Recovers the messages from the frames that were still undecoded when a socket closed, and hands them to the stopped {@link
- * PublishGate}. Other methods are skipped. After one that could change what a publish means, such as tx.select or queue.bind, the
- * channel's messages are only counted as dropped.
+ * Recovers the messages from the frames that were still undecoded when a socket closed, so that they can be published
+ * as orphans (see {@link PublishGate#stop}). Methods other than basic.publish are skipped. After a skipped method that
+ * could change what a publish means, such as tx.select or queue.bind, the channel's later messages are counted as
+ * dropped instead.
  */
 final class LastFrames {
     private static final int BASIC_CLASS = Method.BasicPublish.ID >>> 16;

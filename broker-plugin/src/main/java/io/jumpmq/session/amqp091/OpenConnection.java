@@ -130,7 +130,7 @@ final class OpenConnection extends Admitted implements ConnectionState {
 
     private void open(int number) {
         if (tuning.channelMax() != 0 && channels.size() >= tuning.channelMax()) {
-            during(0); // RabbitMQ does not name the method here.
+            during(0); // RabbitMQ's error for this limit names no method.
             throw new AmqpException(
                     ReplyCode.NOT_ALLOWED,
                     "number of channels opened (" + channels.size() + ") has reached the negotiated channel_max ("
@@ -181,7 +181,8 @@ final class OpenConnection extends Admitted implements ConnectionState {
         LastFrames last = new LastFrames(gate(), channels);
         last.read(machine.frames(), in);
         if (wasBlocked) {
-            gate().countDropped(last.incomplete()); // The alarm may have kept the rest from being sent.
+            // The alarm may have kept the client from completing these messages.
+            gate().countDropped(last.incomplete());
         }
     }
 

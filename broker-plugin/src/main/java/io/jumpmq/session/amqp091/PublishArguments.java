@@ -6,8 +6,9 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 
 /**
- * The arguments of a channel's latest basic.publish: a reserved short, two short strings and the flags. A name that repeats keeps its
- * array, so that callers can compare it by identity, and nothing is allocated.
+ * The arguments of a channel's latest basic.publish: a reserved short, two short strings and the flags. If the exchange
+ * name or routing key is the same as in the previous publish, the same array is returned, so that callers can compare
+ * it by identity, and nothing is allocated.
  */
 final class PublishArguments {
     private static final byte[] NONE = {};
@@ -16,7 +17,7 @@ final class PublishArguments {
     private static final int MANDATORY = 1;
     private static final int IMMEDIATE = 2;
 
-    /** One copy is cheaper than several reads from the buffer. */
+    /** A copy of the encoded arguments. Copying them once is cheaper than several reads from Netty's buffer. */
     private byte[] copy = NONE;
 
     private byte[] exchange = NONE;

@@ -149,7 +149,8 @@ final class TopologyChanges {
     }
 
     private void onOutcomes(List<Outcome> outcomes) {
-        asked = outcomes.size(); // Changes without an outcome join the next batch.
+        // The catalog may have handled only the first changes of the batch. The rest join the next batch.
+        asked = outcomes.size();
         List<Change> made = List.copyOf(changes);
         for (int i = 0; i < outcomes.size(); i++) {
             follow(made.get(i), outcomes.get(i));

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /** Transactions on a channel: publishes and acknowledgements take effect at tx.commit. */
 final class TransactionMode implements ChannelMode {
     /**
-     * How long a commit may continue after its channel has closed. A queue delivers nothing until a closed channel has
-     * returned all its deliveries, and a full disk could delay the commit indefinitely.
+     * How long a commit may continue after its channel has closed. The limit is needed because a queue delivers nothing
+     * until a closed channel has returned all its deliveries, and a full disk could delay the commit indefinitely.
      */
     private static final long CLOSED_COMMIT_MILLIS = 1_000;
 
@@ -162,7 +162,8 @@ final class TransactionMode implements ChannelMode {
 
         private void settle(Settle one) {
             if (isLost && channel.isOpen()) {
-                settling.putBack(one.tag, one.unacked); // It is requeued in order with the channel's other deliveries.
+                // Unacknowledged again, so that the channel's close requeues it in order with the others.
+                settling.putBack(one.tag, one.unacked);
                 return;
             }
             Unacked held = one.unacked;
@@ -184,7 +185,7 @@ final class TransactionMode implements ChannelMode {
         /** Counts one answer, and finishes the commit after the last. */
         void answered() {
             if (open == 1) {
-                settleAll(); // May add answers to wait for.
+                settleAll(); // This may add further answers to wait for.
             }
             if (--open == 0) {
                 pending = null;

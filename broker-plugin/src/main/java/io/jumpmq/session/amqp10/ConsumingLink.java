@@ -51,7 +51,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A link over which a client consumes from a queue. */
 final class ConsumingLink implements LinkMachine, Subscriber {
-    /** Written bytes are reported to the queue in batches of this size, not for each message. */
+    /**
+     * The queue limits how many bytes are in flight to a consumer. Bytes written to the socket are reported to it in
+     * batches of this size, not for each message.
+     */
     private static final int RETURN_AT_BYTES = QueuePort.WINDOW_BYTES / 4;
 
     /** The outcomes with which a client may settle a delivery. */
@@ -111,7 +114,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
 
         /**
          * The memory to charge to the connection for this delivery. It is 0 unless the delivery is auto-acknowledged,
-         * in which case the queue no longer counts it.
+         * because the queue still accounts for an unacknowledged message.
          */
         int heldBytes() {
             return link.terms.noAck() ? footprint() : 0;
@@ -137,8 +140,8 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         this.maxMessageSize = MaxMessageSize.of(link);
         this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
         this.presettled = link.getRemoteSenderSettleMode() == SenderSettleMode.SETTLED;
-        // If the client limits the message size, the queue must keep each message until it is written, because it may
-        // be too large.
+        // If the client limits the message size, even a pre-settled message must stay in the queue until it is written,
+        // so that one that is too large can be requeued.
         boolean noAck = presettled && !maxMessageSize.isLimited();
         this.terms = new Subscription(
                 link.getName(),
@@ -484,7 +487,7 @@ final class ConsumingLink implements LinkMachine, Subscriber {
         }
         Runnable left = () -> session.declarations().withdraw(link, then);
         handBack.send(() -> {
-            if (late) { // Waits for the deliveries that were in flight.
+            if (late) { // Wait until the deliveries that were in flight are back in the queue too.
                 queue.close(loop, List.of(), List.of(), departure.exit(), again -> left.run());
             } else {
                 left.run();

@@ -4,9 +4,10 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import org.apache.qpid.proton.engine.Sender;
 
 /**
- * Tracks the credit of a link that delivers messages. Credit from the client is either granted to the queue, which may
- * use it at any time, or taken by deliveries that wait to be written. Proton counts both as link credit until the
- * deliveries are sent, so no delivery exceeds the client's credit. Belongs to its connection's loop.
+ * Tracks the credit of a link that delivers messages. The client's credit is passed on to the queue, which may use it
+ * at any time; a delivery then holds its credit while it waits to be written. Proton's link credit includes both parts
+ * until the deliveries are sent, so this class subtracts them before it grants the queue more. Belongs to its
+ * connection's loop.
  */
 final class LinkCredit {
     /** Passes credit to the queue; see {@link QueuePort#credit}. */
@@ -30,8 +31,8 @@ final class LinkCredit {
     private int windowBytes;
 
     /**
-     * Whether the queue may have stopped delivering during a drain because its window of unwritten bytes was full, and
-     * not because it was empty.
+     * Whether the queue may have stopped delivering during a drain because too many bytes were in flight to this link,
+     * and not because it was empty.
      */
     private boolean heldUp;
 

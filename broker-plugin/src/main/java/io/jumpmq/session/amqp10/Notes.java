@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /** Applies the annotations of a modified outcome to a message, for its next consumer. */
 final class Notes {
-    /** Limits the header, which could otherwise grow with every return. */
+    /** The size limit of an annotated message header, which could otherwise grow with every requeue. */
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
     private Notes() {}

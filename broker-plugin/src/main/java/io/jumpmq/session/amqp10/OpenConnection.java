@@ -55,7 +55,10 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     static final int MAX_LINKS = 256;
 
-    /** Reported in place of a version below 4, which RabbitMQ's AMQP 1.0 clients refuse. */
+    /**
+     * The server version to announce if the configured one is 3.x, because RabbitMQ's AMQP 1.0 clients refuse versions
+     * below 4.
+     */
     private static final String COMPATIBLE_VERSION = "4.2.0";
 
     private static final Symbol[] CAPABILITIES = {Symbol.valueOf("LINK_PAIR_V1_0"), Symbol.valueOf("ANONYMOUS-RELAY")};
@@ -74,7 +77,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
 
     private boolean flushDue;
 
-    /** Whether the sessions' incoming windows are narrowed for an alarm. */
+    /** Whether the sessions' incoming windows are reduced because of an alarm. */
     private boolean narrowed;
 
     /** The channel and payload of the frame that is being processed. */
@@ -158,8 +161,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         channel = newChannel;
         payload = newPayload;
         if (body instanceof Close close) {
-            // Answer only after the parked messages are published: the client takes the answer to mean that its
-            // pre-settled messages have arrived.
+            // Answer the close only after the messages that an alarm holds back are published. The client takes the
+            // answer to mean that its pre-settled messages have arrived.
             gate().afterParked(() -> onClose(close));
         } else if (body instanceof Begin begin) {
             requireMayBegin(begin);
@@ -181,7 +184,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
         machine.close(departure(close.getError()), this::sayClose);
     }
 
-    /** The departure for a link, session or connection that the client closes, with or without an error. */
+    /** Classifies the client's close of a link, session or connection as orderly or failed, by its error field. */
     Departure departure(@Nullable ErrorCondition error) {
         return error == null || error.getCondition() == null
                 ? Departure.closed(context())
@@ -208,8 +211,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "no session on channel " + channel);
         }
         if (body instanceof Attach || body instanceof Detach || body instanceof End) {
-            // Proton skips a reply once its endpoint has closed, and frees a link's name only when its detach is
-            // written.
+            // Flush first: Proton omits a pending reply once its link or session has closed, and frees a link's name
+            // only when its detach is written.
             flush();
         }
         if (session.isOpen() || body instanceof End) {
@@ -507,8 +510,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     /**
-     * Suspends decoding until the returned action runs. Proton must not see a detach or an end before the attach or
-     * begin has been answered.
+     * Suspends decoding, and returns an action that runs {@code then} and resumes it. This keeps Proton from seeing a
+     * detach or an end before the attach or begin has been answered.
      */
     Runnable awaited(Runnable then) {
         Receiver<Boolean> answer = awaiting(unused -> then.run());

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A link over which a client publishes, either to the link's target or to the address in each message. */
 final class PublishingLink implements LinkMachine {
-    /** During an alarm, a connection is read until it has parked this many bytes of messages. */
+    /** During an alarm, the connection is still read until it holds back this many bytes of published messages. */
     static final long MAX_PARKED_BYTES = 16 << 20;
 
     /** The link credit that a publisher gets. It is renewed when half has been used. */
@@ -212,8 +212,8 @@ final class PublishingLink implements LinkMachine {
     }
 
     /**
-     * Rejects only this message if the link has no fixed target and the message is unsettled. Otherwise, or if a
-     * permission is missing, rethrows the error.
+     * Handles a failed publish. If the link has no fixed target and the message is unsettled, only this message is
+     * rejected. Otherwise, or if a permission is missing, the error is rethrown.
      */
     private void refuse(Delivery delivery, AmqpException failure) {
         if (address != null || delivery.remotelySettled() || Conditions.isUnauthorized(failure)) {

@@ -14,8 +14,8 @@ record RefusedLink(SessionMachine session, Link link) implements LinkMachine {
 
     /**
      * Frees the link's name for reuse, although the client has not answered the detach; the handle stays taken until it
-     * does. Returns false while deliveries are pending that must precede the detach, or while the client is in the
-     * middle of a message.
+     * does. Returns false, and frees nothing, while deliveries are pending that must precede the detach, or while the
+     * client is in the middle of a message.
      */
     boolean freeName() {
         Delivery current = link.current();

@@ -61,7 +61,10 @@ final class SessionMachine {
     private final ImplicitDeclarations declarations;
     private boolean open;
 
-    /** The bytes of deliveries that Proton held back for the client's window when the current flush began. */
+    /**
+     * The bytes of deliveries that Proton could not write, because the client's session window was closed, when the
+     * current flush began.
+     */
     private int heldBackBytes;
 
     SessionMachine(int number, Session session, OpenConnection connection) {
@@ -231,7 +234,7 @@ final class SessionMachine {
 
     void onAttach(Link link) {
         if (!isOpen()) {
-            return; // The same frame has ended the session.
+            return; // An error in this attach frame has already ended the session.
         }
         orRefuse(
                 link,

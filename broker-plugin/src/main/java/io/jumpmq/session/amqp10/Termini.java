@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates and builds the broker's terminus of a link (part 3, section 3.5). The reply to an attach states what the
- * broker actually does, and is never copied from the request. Few clients read that reply, so a request is refused if
- * the difference would cost the client messages.
+ * broker actually does, and is never copied from the request. Few clients check that reply, so an unsupported feature
+ * is refused if ignoring it could lose the client's messages.
  */
 final class Termini {
     // Capabilities.

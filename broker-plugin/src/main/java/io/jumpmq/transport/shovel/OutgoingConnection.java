@@ -107,7 +107,7 @@ final class OutgoingConnection {
                 return (address, connectionName) -> new Frames(uri.isTls() ? secure(connect()) : connect());
             }
         };
-        factory.setHost("0.0.0.0"); // The client resolves this name, but the socket comes from connect().
+        factory.setHost("0.0.0.0"); // A placeholder that needs no DNS lookup; the socket comes from connect().
         factory.setVirtualHost(uri.vhost());
         factory.setUsername(Objects.requireNonNullElse(uri.user(), ConnectionFactory.DEFAULT_USER));
         factory.setPassword(Objects.requireNonNullElse(uri.password(), ConnectionFactory.DEFAULT_PASS));
@@ -118,7 +118,7 @@ final class OutgoingConnection {
         factory.setRequestedChannelMax(Math.min(number("channel_max", 0), ConnectionFactory.DEFAULT_CHANNEL_MAX));
         factory.setRequestedFrameMax(number("frame_max", 0));
         factory.setMaxInboundMessageBodySize(maxBodyBytes + 1); // The client's limit is exclusive.
-        factory.setHandshakeTimeout(2 * timeoutMillis()); // The client allows half of this per step.
+        factory.setHandshakeTimeout(2 * timeoutMillis()); // The client allows half of this for each handshake step.
         factory.setChannelRpcTimeout(timeoutMillis());
         factory.setAutomaticRecoveryEnabled(false);
         factory.setThreadFactory(THREADS);

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Consumes from a queue of another broker. The position of each delivery is its delivery tag. */
+/**
+ * A shovel's source that consumes from a queue of another broker. The delivery tag serves as each message's position.
+ */
 final class RemoteSource implements Transfer.Source {
     /**
      * The reader thread pauses while the unacknowledged messages take this much memory, because the prefetch limits

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Publishes to another broker, and answers each message when that broker confirms, returns or nacks it. */
+/**
+ * A shovel's target that publishes to another broker. It reports each message's outcome when that broker confirms,
+ * returns or nacks it.
+ */
 final class RemoteTarget implements Transfer.Target {
     private record Sent(Message message, Transfer.Answer answer) {}
 
@@ -82,7 +85,7 @@ final class RemoteTarget implements Transfer.Target {
 
     /**
      * Handles basic.return by failing every unconfirmed message that equals the returned one, because a return has no
-     * sequence number. At worst, some of them arrive twice.
+     * sequence number. If one of them was routed after all, sending it again only creates a duplicate.
      */
     private void returned(Return returned) {
         List<Long> numbers = unconfirmed.entrySet().stream()

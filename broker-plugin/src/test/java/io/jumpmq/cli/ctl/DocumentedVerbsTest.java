@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every verb that the documents name exists, and compatibility.md lists exactly the verbs that do not apply to JumpMQ.
+ * Tests that every verb in the documentation exists, and that compatibility.md lists exactly the verbs that do not
+ * apply to JumpMQ.
  */
 class DocumentedVerbsTest {
     private static final Path ROOT = Path.of("..");

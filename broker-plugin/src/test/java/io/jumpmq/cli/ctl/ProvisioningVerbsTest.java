@@ -57,7 +57,7 @@ class ProvisioningVerbsTest {
     }
 
     @Test
-    void theOldHealthCheckFailsWhileTheBrokerIsStopped() {
+    void nodeHealthCheckFailsWhileTheBrokerIsStopped() {
         ctl(0, "stop_app");
         ctl(CtlException.UNAVAILABLE, "node_health_check");
         ctl(0, "start_app");

@@ -27,7 +27,7 @@ class TroubledFleetTest {
     }
 
     @Test
-    void aKeyIsHeldUpIfARetryGoesAheadOfIt() {
+    void aKeyCountsAsHeldUpIfAnotherKeysRetryIsProcessedBeforeIt() {
         fleet.setKeyFails(true);
         publish(FAILING_KEY, 100, 100, 101);
         assertThat(fleet.process(1, FAILING_KEY, 0)).isFalse();
@@ -44,7 +44,7 @@ class TroubledFleetTest {
     }
 
     @Test
-    void keysThatFlowBetweenTheRetriesAreNotHeldUp() {
+    void keysProcessedBetweenTwoRetriesDoNotCountAsHeldUp() {
         fleet.setKeyFails(true);
         publish(FAILING_KEY, 100, 101);
         fleet.process(1, FAILING_KEY, 0);

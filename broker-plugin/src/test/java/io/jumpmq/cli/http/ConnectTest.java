@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** A private CA, named by an option, a variable or the file in the home directory. */
+/** Tests HTTPS with a private CA, which an option, an environment variable or {@code ~/.jumpmqrc} names. */
 @Tag("slow")
 class ConnectTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which node a command finds. Nothing here connects. */
+/** Tests which local node's login file a command selects. No test opens a connection. */
 class LocalLoginFilesTest {
     private static final LocalLogin LOGIN =
             new LocalLogin(ProcessHandle.current().pid(), 1234, "", "secret");
@@ -27,7 +27,7 @@ class LocalLoginFilesTest {
     }
 
     @Test
-    void aNodeAtAnotherPortIsTheDefaultOnlyInItsOwnDirectory() throws IOException {
+    void aNodeOnANonDefaultPortIsFoundWithoutAUriOnlyThroughTheRuntimeDirVariable() throws IOException {
         assertThat(published("HOME", "0.0.0.0", 15673).find(null)).isEmpty();
         assertThat(published("HOME", "0.0.0.0", 15672).find(null)).contains(LOGIN);
         assertThat(published(LocalLoginFiles.VARIABLE, "0.0.0.0", 15673).find(null))

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 
-/** Password files, {@code ~/.jumpmqrc} and PEM files work however they were saved. */
+/**
+ * Tests that password files, {@code ~/.jumpmqrc} and PEM files work whatever encoding and line ends an editor gave
+ * them.
+ */
 class SavedCredentialsTest {
     @TempDir
     private static Path certificates;

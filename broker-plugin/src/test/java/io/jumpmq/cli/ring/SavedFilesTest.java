@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Keys and ring files mean the same however they were saved. */
+/** Tests that key files and ring files are read alike, whatever encoding and line ends an editor gave them. */
 class SavedFilesTest {
     private static final String RING = RingFile.text(RingState.of(
             HashAlgorithm.JUMP, 2, List.of(new RingState.Run<>("nörth", 300), new RingState.Run<>("south", 700))));

@@ -95,7 +95,7 @@ class KeyTablesTest {
     }
 
     @Test
-    void evenKeysWithAnUnevenLoadPassWithAWarningInEachReport(@TempDir Path folder) throws IOException {
+    void evenlySpreadKeysWithUnevenMessageCountsPassWithAWarningInEachReport(@TempDir Path folder) throws IOException {
         String table = IntStream.range(0, 2_000)
                 .mapToObj(i -> "key-" + i + ",1~")
                 .collect(Collectors.joining("", "key,count~", "hot,9000000000"));

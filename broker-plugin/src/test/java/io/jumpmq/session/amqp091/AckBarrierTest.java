@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A consumer republishes a message and then acknowledges it, without waiting for the confirm. */
+/**
+ * Tests acknowledgements from a consumer that republishes a message and then acknowledges it, without waiting for the
+ * confirm.
+ */
 class AckBarrierTest {
     private static final String CONSUME = """
             > 1 basic.qos prefetch-count=1

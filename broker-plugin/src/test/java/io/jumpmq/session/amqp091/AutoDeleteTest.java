@@ -18,7 +18,10 @@ class AutoDeleteTest {
         assertThat(nodes.failures()).isEmpty();
     }
 
-    /** Creates an auto-delete queue with one message, and a consumer of it on the near node. */
+    /**
+     * Declares an auto-delete queue with one message on {@code home}, and returns a consumer of it that is connected to
+     * the node {@code near}.
+     */
     private ScriptedClient consumer(SteppedBroker home, boolean durable) {
         new ScriptedClient(home)
                 .play("> 1 queue.declare queue=q auto-delete=true durable=" + durable + "\n< 1 queue.declare-ok\n"

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Every outcome of the catalog log reaches the client, and no change is visible before it is recorded. */
+/**
+ * Tests that a client learns whether its declaration was committed to the catalog log, refused or lost, and that no
+ * change is visible before it is committed.
+ */
 class CatalogLogTest {
     private final SlowCatalogLog log = new SlowCatalogLog();
     private final SteppedBroker broker = new SteppedBroker(log);

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A queue that is behind delays the credit of its own publishers only. */
+/** Tests flow control: a queue whose consumers lag behind throttles its own publishers, and no others. */
 class FlowControlTest {
     private static final int BODY_BYTES = 100_000;
     private static final int PREFETCH = 20;
@@ -75,7 +75,7 @@ class FlowControlTest {
         for (int step = 0; step < 550; step++) {
             broker.advance(2);
         }
-        acknowledge(PREFETCH + 1); // Only one acknowledgement in all this time marks the consumer as slow.
+        acknowledge(PREFETCH + 1); // Just one acknowledgement in 1.1 s, so the consumer counts as slow.
         publish(WINDOW);
         assertThat(publisher.isPaused()).isFalse();
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.RUNNING);

@@ -51,7 +51,7 @@ class HeldMemoryTest {
             body(client, 1, 1);
             clients.add(client);
         }
-        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1; // One upload may exceed the shared memory.
+        int admitted = 2 * LIMIT_BYTES / (15 * FRAME_BYTES) + 1; // One upload may exceed the connections' memory limit.
         assertThat(clients.subList(0, admitted)).noneMatch(SteppedClient::isPaused);
         assertThat(clients.subList(admitted, 30)).allMatch(SteppedClient::isPaused);
         assertThat(memory.heldBytes()).isLessThan((admitted * 15L + 2L * (30 - admitted)) * FRAME_BYTES);
@@ -193,7 +193,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void buffersAndMessageIdsTogetherRaiseNoAlarm() {
+    void partialUploadsPlusDeduplicationIdsRaiseNoMemoryAlarm() {
         broker.broker().memory().limit(LIMIT_BYTES / 2);
         broker.broker().memory().resizeIds(0, LIMIT_BYTES / 4);
         beginUploads(5, 15);
@@ -253,7 +253,7 @@ class HeldMemoryTest {
     }
 
     @Test
-    void smallMessagesPassWhileLargeOnesWait() {
+    void smallMessagesArePublishedWhileLargeUploadsWaitForMemory() {
         assertThat(beginUploads(15, 15)).anyMatch(SteppedClient::isPaused);
         SteppedClient small = connect();
         announce(small, 1, 2 * FRAME_BYTES);

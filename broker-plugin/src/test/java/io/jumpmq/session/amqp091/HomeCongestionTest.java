@@ -81,7 +81,9 @@ class HomeCongestionTest {
         return count;
     }
 
-    /** Raises an alarm on the far node. Other nodes learn of it with the next answer, within a second. */
+    /**
+     * Raises a memory alarm on the node {@code far}, and lets a second pass so that the node {@code near} learns of it.
+     */
     private void raiseFarAlarm() {
         nodes.far.broker().memory().limit(0);
         nodes.near.advance(1_000);
@@ -198,7 +200,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void aThrottledQueueDoesNotHideTheAlarmOfAnotherNode() {
+    void anAlarmOnOneQueuesNodeBlocksAPublishEvenIfItsOtherQueuesAreOnlyThrottled() {
         throttleFar();
         TwoNodes others = new TwoNodes();
         others.far.broker().memory().limit(0);
@@ -241,9 +243,9 @@ class HomeCongestionTest {
         assertThat(toFar.isPaused()).isFalse();
     }
 
-    /** The connection's acknowledgements may be what ends the alarm. */
+    /** The connection must be read until then, because its acknowledgements may be what ends the alarm. */
     @Test
-    void aRemoteAlarmBlocksAnEarlierPublisherOnlyWhenItPublishesThereAgain() {
+    void aRemoteAlarmBlocksAConnectionOnlyAtItsNextPublishToThatNode() {
         publish(toFar, "far");
         raiseFarAlarm();
         publish(open(), "far");
@@ -256,7 +258,7 @@ class HomeCongestionTest {
     }
 
     @Test
-    void aLocalAlarmBlocksAnEarlierPublisherOnlyWhenItPublishesLocallyAgain() {
+    void aLocalAlarmBlocksAConnectionOnlyAtItsNextPublishToALocalQueue() {
         publish(toFar, "near");
         nodes.near.broker().memory().limit(0);
         publish(toFar, "far");
@@ -269,7 +271,7 @@ class HomeCongestionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aDelayedExchangeBypassesADestinationThatIsSilentOrHasAnAlarm(boolean isSilent) {
+    void aDelayedExchangeServesOtherQueuesWhileOneIsUnresponsiveOrUnderAnAlarm(boolean isSilent) {
         FieldTable direct = FieldTable.of(Map.of("x-delayed-type", "direct"));
         tell(toNear, out -> {
             FrameWriter.method(

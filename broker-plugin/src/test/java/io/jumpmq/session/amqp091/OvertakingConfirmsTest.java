@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Confirms that overtake an earlier message. A channel's second message goes to a stalled queue, and the later ones to
- * a responsive queue.
+ * Tests confirms that are ready before the confirm of an earlier message. A channel's second message goes to a stalled
+ * queue, and the later ones to a responsive queue.
  */
 class OvertakingConfirmsTest {
     private static final int MANY = 100;
@@ -66,7 +66,7 @@ class OvertakingConfirmsTest {
     }
 
     @Test
-    void aFewOvertakingConfirmsAreSentAtOnce() throws IOException {
+    void aFewOutOfOrderConfirmsAreSentAtOnce() throws IOException {
         publish("near", ConfirmMode.FEW);
         play(oneByOne(3, ConfirmMode.FEW));
     }

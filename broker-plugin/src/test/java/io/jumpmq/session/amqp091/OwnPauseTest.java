@@ -94,7 +94,7 @@ class OwnPauseTest {
     }
 
     @Test
-    void timePausedForUnreadAnswersDoesNotCountAsMissedHeartbeats() {
+    void timeSuspendedUntilTheClientReadsItsRepliesDoesNotCountAsMissedHeartbeats() {
         SteppedBroker roomy = new SteppedBroker();
         SteppedClient client = connect(roomy);
         client.readNothing();

@@ -40,7 +40,7 @@ class PublishArgumentsTest {
     }
 
     @Test
-    void aNameThatRepeatsKeepsItsArrayAndAnEarlierOneIsNotOverwritten() {
+    void aRepeatedNameReusesItsByteArrayAndANewNameLeavesTheOldArrayIntact() {
         read(encoded("orders", "a", 0));
         byte[] exchange = arguments.exchange();
         byte[] key = arguments.routingKey();

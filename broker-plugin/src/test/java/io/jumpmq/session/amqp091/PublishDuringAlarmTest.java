@@ -298,7 +298,7 @@ class PublishDuringAlarmTest {
     }
 
     @Test
-    void theMessagesKeptFromClosedConnectionsAreLimited() throws IOException {
+    void theMemoryForBlockedMessagesOfClosedConnectionsIsLimited() throws IOException {
         start(Setup.SINGLE_NODE);
         limitMemory(0);
         ConnectionMemory memory = entry.broker().memory().connections();

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Requests that reach a queue between its decision to delete itself and the catalog's answer. */
+/**
+ * Tests requests that reach a queue after it has asked the catalog to delete it, and before the catalog has answered.
+ */
 class QueueDeletionTest {
     private final SlowCatalogLog log = new SlowCatalogLog();
     private final SteppedBroker broker = new SteppedBroker(log);
@@ -105,7 +107,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void anAutoDeleteQueueConfirmsNothingAfterItsLastConsumer() {
+    void anAutoDeleteQueueConfirmsNothingAfterItsLastConsumerHasLeft() {
         change("queue.declare queue=q auto-delete=true");
         deleter.play("> 1 basic.consume queue=q consumer-tag=c\n< 1 basic.consume-ok\n> 1 basic.cancel consumer-tag=c");
         other.play(publish("routing-key=q"));
@@ -135,7 +137,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aFanoutIsConfirmedIfItsRemainingQueuesHaveTheMessage() {
+    void aFanoutMessageIsConfirmedIfOneQueueIsDeletedAndTheOthersReceivedIt() {
         bindTwoQueues("fanout", "k");
         change("queue.bind exchange=x queue=stays");
         deleter.play("> 1 queue.delete queue=goes");
@@ -146,7 +148,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aMessageIsNackedIfItsKeyNowBelongsToAQueueThatDoesNotHaveIt() {
+    void aMessageIsNackedIfItsRingQueueWasDeletedAndTheKeysNewQueueDidNotReceiveIt() {
         bindTwoQueues("x-consistent-hash", "10000");
         change("queue.bind exchange=x queue=stays routing-key=1");
         change("queue.declare queue=audit");
@@ -194,7 +196,7 @@ class QueueDeletionTest {
     }
 
     @Test
-    void aNodeThatIsCutOffConfirmsAnUnroutableMessageOnlyIfItReturnsIt() {
+    void aNodeCutOffFromTheClusterNacksAnUnroutableMessageUnlessItIsMandatory() {
         other.play(publish("routing-key=unknown") + "< 1 basic.ack delivery-tag=1");
         log.isCutOff = true;
         other.play(publish("routing-key=unknown") + "< 1 basic.nack delivery-tag=2");

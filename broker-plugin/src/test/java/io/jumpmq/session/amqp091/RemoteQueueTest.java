@@ -227,9 +227,10 @@ class RemoteQueueTest {
         assertThat(link().unreceived().millis()).isBetween(1_000L, 2_000L);
 
         nodes.cut();
-        nodes.cut(); // Cut twice, because a long-lived lane reconnects at once.
+        nodes.cut(); // Cut twice: a link that has been up for a while reconnects at once after the first cut.
         play(publish("dropped"));
-        assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 3)); // Two were in flight.
+        // Three drops: two were in flight.
+        assertThat(link()).isEqualTo(new LinkFigures(QueueLag.NONE, QueueLag.NONE, 3));
     }
 
     @Test

@@ -77,8 +77,7 @@ class SessionFuzzTest {
             System.gc();
             assertThat(ended.stream().filter(machine -> machine.get() != null))
                     .as("connections that something holds on to, before seed %d", seed)
-                    .hasSizeLessThanOrEqualTo(1); // The last one may still be on the stack.
-            // Checked last, to keep the brokers reachable until now.
+                    .hasSizeLessThanOrEqualTo(1); // The last connection may still be on the stack.
             assertThat(brokers).allMatch(broker -> broker.backlog() == 0);
         }
         assertThat(tally.opened)
@@ -111,7 +110,7 @@ class SessionFuzzTest {
                 }
                 for (int channel : closedChannels(client.written(), tally)) {
                     if (whole && client.unreadBytes() == 0) {
-                        // Lets the broker process the later frames too.
+                        // Reopen the channel, so that the broker does not just discard the later frames.
                         client.receive(RandomConversation.reopening(channel));
                     }
                 }

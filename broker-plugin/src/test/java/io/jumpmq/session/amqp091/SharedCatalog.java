@@ -10,7 +10,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An in-memory catalog log for several brokers. The first broker decides each command, and all apply the changes. */
+/**
+ * An in-memory catalog log for several brokers. The first broker turns each command into changes, and all brokers apply
+ * them.
+ */
 final class SharedCatalog {
     private final List<Member> members = new ArrayList<>();
 

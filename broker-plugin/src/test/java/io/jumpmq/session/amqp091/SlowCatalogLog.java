@@ -53,7 +53,7 @@ final class SlowCatalogLog implements CatalogLog {
         commit(Integer.MAX_VALUE);
     }
 
-    /** Commits only this many steps of the first proposal. */
+    /** Commits at most this many command batches of the oldest waiting proposal, and leaves the rest unanswered. */
     void commit(int steps) {
         Proposal next = proposals.remove();
         List<Outcome> outcomes = new ArrayList<>();

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A node without a store, which has two loops and runs its tasks in FIFO order. All clients are on one loop, and get a
- * tick each second.
+ * A single-threaded test broker without a store, on a clock that the test advances. It has two loops and runs its tasks
+ * in FIFO order. All clients are on one loop, and get a tick each second.
  */
 final class SteppedBroker {
     static final String VHOST = SimulatedNode.VHOST;

@@ -94,7 +94,7 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
         maxBytes = bytes;
     }
 
-    /** Stops reading, except when the test calls {@link #readAll}. */
+    /** Simulates a client that stops reading its socket, except when the test calls {@link #readAll}. */
     void readNothing() {
         reads = false;
         out.clear();

@@ -78,7 +78,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void commandsThatArriveDuringAProposalFormTheNextOne() {
+    void commandsThatArriveWhileABatchAwaitsTheCatalogFormTheNextBatch() {
         send(1, exchange("e", "direct"), declare("a"), bind("", "e", "key"));
         assertThat(log.waiting()).containsExactly(3);
         send(1, declare("b"));
@@ -130,7 +130,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void commandsThatTheLogDidNotTakeAreProposedAgain() {
+    void theRestOfAPartlyCommittedBatchIsSubmittedAgain() {
         send(1, declare("a"), declare("b"), declare("c"));
         broker.broker().commands().loop().run(() -> log.commit(1));
         broker.settle();
@@ -155,7 +155,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void aProposalHasAtMostAThousandCommands() {
+    void aCatalogBatchHasAtMostAThousandCommands() {
         ByteBuf out = Unpooled.buffer();
         for (int i = 0; i < 2_500; i++) {
             FrameWriter.method(out, 1, declare("q" + i));
@@ -170,7 +170,7 @@ class TopologyChangesTest {
     }
 
     @Test
-    void nothingMoreIsProposedForADisconnectedClient() {
+    void noFurtherCommandsReachTheCatalogAfterTheClientDisconnects() {
         send(1, declare("a"));
         send(1, declare("b"));
         client.hangUp();

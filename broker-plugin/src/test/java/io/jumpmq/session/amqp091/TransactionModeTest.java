@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** In one transaction, a client receives a message, publishes a replacement, acknowledges the original, and commits. */
+/**
+ * Tests a transaction in which a client receives a message (the original), publishes another (its replacement),
+ * acknowledges the original, and commits.
+ */
 class TransactionModeTest {
     private final List<Publication> unanswered = new ArrayList<>();
     private final SteppedBroker broker = new SteppedBroker(
@@ -115,7 +118,7 @@ class TransactionModeTest {
     }
 
     @Test
-    void writeBehindDoesNotDelayTheReplacement() {
+    void writeBehindDoesNotDelayAMessageThatACommitPublishes() {
         assertThat(unanswered).extracting(Publication::unconfirmed).containsExactly(0);
     }
 }

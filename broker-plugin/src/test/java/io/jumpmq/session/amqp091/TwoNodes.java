@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 
-/** Two brokers, near and far, that share a catalog and reach each other's queues. Their links can be cut. */
+/** Two test brokers, named near and far, that share a catalog and reach each other's queues. Their links can be cut. */
 final class TwoNodes {
     private static final int NEAR = 1;
     private static final int FAR = 2;
@@ -76,7 +76,7 @@ final class TwoNodes {
         apply(queue, home, near);
     }
 
-    /** Applies a queue's declaration on one node only. */
+    /** Applies the declaration of a queue that runs on {@code home} to the catalog of {@code node} only. */
     void apply(String queue, SteppedBroker home, SteppedBroker node) {
         node.broker()
                 .commands()

@@ -115,7 +115,7 @@ class AlarmTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void theAcknowledgementOfARepublishedMessageWaitsForTheParkedCopy(boolean socketBreaks) {
+    void theAcknowledgementOfARepublishedMessageWaitsUntilItsBlockedCopyIsPublished(boolean socketBreaks) {
         talk.administer(new Command.DeclareQueue(
                 SimulatedNode.VHOST,
                 "in",
@@ -205,7 +205,7 @@ class AlarmTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 200})
-    void parkedAndUndecodedMessagesOutliveABrokenSocket(int messages) {
+    void blockedAndUndecodedMessagesOutliveABrokenSocket(int messages) {
         talk.fill(0);
         raiseAlarm();
         byte[] message = Conversation.message("x".repeat(100_000));
@@ -233,7 +233,7 @@ class AlarmTest {
     }
 
     @Test
-    void aParkedMessageIsRoutedByTheCatalogAfterTheAlarm() {
+    void aBlockedMessageIsRoutedByTheCatalogAsItIsAfterTheAlarm() {
         talk.say(FrameClient.publisher(0, "/exchanges/amq.fanout"));
         raiseAlarm();
         talk.publish(0, Conversation.EMPTY_MESSAGE);
@@ -251,7 +251,7 @@ class AlarmTest {
     }
 
     @Test
-    void aParkedMessageWhosePermissionIsWithdrawnIsNotPublished() {
+    void aBlockedMessageIsNotPublishedIfItsUserHasLostThePermission() {
         talk.fill(0);
         raiseAlarm();
         talk.publish(9, Conversation.EMPTY_MESSAGE);

@@ -112,7 +112,8 @@ class CreditTest {
                     flow(link, kept + random.nextInt(8), random.nextInt(4) == 0);
                 }
                 case 4 -> settle();
-                case 5 -> window = transfers + random.nextInt(6); // The next flow tells the broker.
+                // The broker learns the new window from the next flow.
+                case 5 -> window = transfers + random.nextInt(6);
                 default -> client.full(random.nextBoolean());
             }
             for (int steps = random.nextInt(12); steps > 0; steps--) {
@@ -147,7 +148,7 @@ class CreditTest {
 
         void flow(LinkModel link, long credit, boolean drain) {
             client.full(false);
-            hear(); // Checks pending frames against the old limits.
+            hear(); // Check the frames received so far against the old limits.
             toldWindow = Math.max(window, transfers);
             link.limit = link.delivered + credit;
             link.draining = drain;

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transfers that are in flight when the broker ends their link harm no other link, and do not look accepted. */
+/**
+ * Tests transfers that are in flight when the broker ends their link. They must harm no other link, and the client must
+ * not take them for accepted.
+ */
 class EndedLinkTest {
     private static final byte[] PART = new byte[100_000];
 

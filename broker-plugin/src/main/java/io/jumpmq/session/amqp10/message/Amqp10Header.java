@@ -256,8 +256,8 @@ public final class Amqp10Header extends MessageHeader {
     }
 
     /**
-     * Whether an application property must not become a header, because the broker would act on it. CC and BCC are
-     * ordinary data, unless the message has the annotation x-cc, which makes routing read those headers.
+     * Whether an application property must not become a header, because the broker would act on it. That is so for
+     * x-death, and for CC and BCC if the message has the annotation x-cc, because routing then reads those headers.
      */
     private boolean isReserved(String name) {
         return name.equals(DEATHS_HEADER) || (mayHaveCopies() && ROUTING_HEADERS.contains(name));

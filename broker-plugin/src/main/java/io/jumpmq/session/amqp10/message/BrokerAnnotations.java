@@ -20,7 +20,10 @@ public final class BrokerAnnotations {
 
     static final String ROUTING_KEY = "x-routing-key";
 
-    /** How often a message has returned to its quorum queue, under the names of RabbitMQ 4.3 and 4.2. */
+    /**
+     * The annotations that count how often a message has returned to its quorum queue: this is the name in RabbitMQ
+     * 4.3, and the next is that in 4.2.
+     */
     static final String ACQUIRED_COUNT = "x-acquired-count";
 
     static final String DELIVERY_COUNT = "x-delivery-count";

@@ -180,7 +180,10 @@ class MessageFuzzTest {
                     : "urn:uuid:" + new java.util.UUID(random.nextLong(), random.nextLong());
         }
 
-        /** A random table. Only headers with certain names get lists and tables. */
+        /**
+         * A random table. At the top level of headers, only names that begin with {@code x-} get lists and tables,
+         * because AMQP 1.0 allows those only in annotations.
+         */
         private FieldTable table(int depth, boolean isHeaders) {
             Map<String, @Nullable Object> fields = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i > 0; i--) {
