@@ -70,7 +70,8 @@ final class HttpServers implements AutoCloseable {
         if (local == null) {
             return management.listen(listener.address(), https);
         }
-        // Before listening, or a waiting command could reach the port without the secret and be refused.
+        // Write the local login file before listening. Otherwise a command that is waiting for the port could connect
+        // before it can read the secret, and be refused.
         local.publish(listener);
         int port = management.listen(listener.address(), https);
         local.publish(listener.at(port));

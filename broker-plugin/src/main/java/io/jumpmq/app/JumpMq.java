@@ -104,7 +104,8 @@ public final class JumpMq implements AutoCloseable {
                 Stream.concat(wanted.stream(), settings.http.stream()).toList()) {
             listener.requireFree(); // Fail early, before the node joins its cluster and serves clients.
         }
-        // Start watching now: the node may wait long for its peers, and its certificate may be the reason.
+        // Watch the certificate files from now on: the node may be unable to reach its peers until its certificate is
+        // replaced.
         certificates.start();
         RunningBroker started;
         try {

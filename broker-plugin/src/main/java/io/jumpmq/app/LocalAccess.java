@@ -14,7 +14,10 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The node's side of a {@link LocalLogin}: a new secret for each start, its loopback port, and its files. */
+/**
+ * Lets commands on this machine use the HTTP API without a user (a {@link LocalLogin}). It creates a secret at each
+ * start, and writes files from which commands read that secret and the loopback port that accepts it.
+ */
 final class LocalAccess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
     private static final int SECRET_BYTES = 32;

@@ -30,12 +30,15 @@ final class MemoryRelease {
     /** The number of heap checks in a period. Collections are counted per period, to detect lulls. */
     static final int LOOKS_PER_PERIOD = 20;
 
-    /** A period is a lull if it has at most one collection, or at most the busiest period's number divided by this. */
+    /**
+     * A period is a lull if it has at most one collection, or at most the highest number of collections in any period
+     * divided by this.
+     */
     private static final long LULL = 8;
 
     /**
-     * After this many periods of a lull, the heap is shrunk even without a standstill. Until then the release waits for
-     * one, so that its pause delays no client.
+     * Once a lull has lasted this many periods, the heap is shrunk even without a standstill. In a shorter lull it is
+     * shrunk only at a standstill, when the pause delays no client.
      */
     private static final int LONG_LULL = 4;
 
@@ -160,8 +163,8 @@ final class MemoryRelease {
                         settledOldBytes = 0; // Causes another attempt when the node is idle.
                     }
                 } else if (hasDoubled(heap)) {
-                    // Collect without shrinking. A heap that shrank now would grow again at once, and move the young
-                    // generation to new pages.
+                    // Collect without shrinking. The node may be busy, so a smaller heap would grow again at once, and
+                    // the young generation would move to memory pages that were not resident before.
                     collect(option(MIN_FREE), "100");
                     collected(Heap.now(heldBytes));
                 }

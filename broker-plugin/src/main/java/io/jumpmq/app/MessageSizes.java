@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How the heap limits {@code max_message_size}. A message may take a seventh of the heap: it is copied while it is received, converted or
- * sent to another node, and it must fit the consumers' reserve when it is read from disk.
+ * How the heap limits {@code max_message_size}. A message may take a seventh of the heap: it is copied while it is
+ * received, converted or sent to another node, and when it is read from disk it must fit into the memory that is set
+ * aside for deliveries.
  */
 final class MessageSizes {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");

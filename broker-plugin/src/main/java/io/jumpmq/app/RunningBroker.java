@@ -41,7 +41,7 @@ final class RunningBroker implements AutoCloseable {
     private static final long STOP_MILLIS = 5_000;
 
     /**
-     * How many rounds of messages between event loops a stop waits for: enough for a delivery to reach a closing
+     * How many successive hops between event loops a shutdown waits for: enough for a delivery to reach a closing
      * channel and return to its queue.
      */
     private static final int STOP_HOPS = 3;
@@ -229,7 +229,7 @@ final class RunningBroker implements AutoCloseable {
         awaitQueues(node.broker().queues().stopForwarding(), "dead letters or delayed messages may arrive twice");
         if (cluster != null) {
             awaitQueues(node.broker().queues().stopConfirming(), "other nodes may send some messages again");
-            loops.settle(STOP_HOPS, STOP_MILLIS); // Lets the confirms reach the links.
+            loops.settle(STOP_HOPS, STOP_MILLIS); // Lets the last publisher confirms reach the links to other nodes before those close.
             stop("the cluster links", cluster::close);
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();
@@ -248,8 +248,8 @@ final class RunningBroker implements AutoCloseable {
     }
 
     /**
-     * Waits for the acknowledgements that are deferred until the disk has flushed earlier publishes. If they were lost,
-     * their messages would be delivered again.
+     * Waits for the consumer acknowledgements that the broker holds back until earlier publishes are flushed. If the
+     * shutdown dropped them, the acknowledged messages would be delivered again.
      */
     private void awaitDeferredSettlements() {
         for (long waited = 0;

@@ -64,7 +64,7 @@ final class ServerCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
     private static final String GUEST = "guest";
 
-    /** The exit code after a disk failure. The node exits at once, since it may confirm nothing more. */
+    /** The exit code after a disk failure. The node exits at once, since it must not confirm any further message. */
     private static final int STORE_FAILED = 3;
 
     /** The exit code when the server cannot start with its configuration, or has been removed from its cluster. */

@@ -13,8 +13,8 @@ final class ServerProcess {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
     /**
-     * How long a stop waits for a start to end. After that, the process halts; confirmed messages are safe, as after a
-     * crash.
+     * How long a stop request waits for a startup in progress to end. After that, the process halts; confirmed messages
+     * survive, as after a crash.
      */
     private static final long START_SECONDS = 5;
 

@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the settings write to the catalog at each start.
+ * Applies the definitions files and the cluster name from the settings at each start.
  *
  * @param definitions the contents of the files of {@code load_definitions}
  * @param clusterName empty if it is not set

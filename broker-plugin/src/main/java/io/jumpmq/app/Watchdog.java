@@ -84,7 +84,8 @@ final class Watchdog implements AutoCloseable {
 
     /**
      * Whether a channel has unacknowledged deliveries and consumes from a replicated queue that is elastic or has a
-     * single active consumer. The consumers of a classic queue do not count: they are cancelled when their lane closes.
+     * single active consumer. The consumers of a classic queue do not count: they are cancelled anyway when this node
+     * loses its link to the queue's node.
      */
     private static boolean holdsKeys(ChannelInfo channel) {
         return channel.unacknowledged() > 0

@@ -33,14 +33,14 @@ final class Logins {
     private static final Set<String> TAGS = Set.of(User.ADMINISTRATOR, "management", "monitoring", "policymaker");
 
     /**
-     * Attached to requests that arrive at the local login port, which accepts no users. Its value is the only bearer
-     * token that the port accepts.
+     * Attached to requests that arrive at the local login port, through which commands on this machine work without a
+     * user. Its value is the only bearer token that the port accepts.
      */
     static final AttachmentKey<String> SECRET = AttachmentKey.create(String.class);
 
     /**
-     * The administrator as whom requests at the local login port run. It is a token, because other nodes must accept it
-     * in forwarded requests although the catalog has no such user.
+     * The administrator as whom requests at the local login port run. It is a {@link Token} and not a catalog user,
+     * because other nodes must accept it in forwarded requests without finding it in the catalog.
      */
     private static final Principal LOCAL = new Token("(local)", Set.of(User.ADMINISTRATOR), List.of(), Long.MAX_VALUE);
 

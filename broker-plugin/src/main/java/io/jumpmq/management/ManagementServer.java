@@ -184,7 +184,7 @@ public final class ManagementServer implements AutoCloseable {
                                 ? "this node has left its cluster: run 'jumpmq cluster join HOST:PORT --discard' to join as a new node"
                                 : "the broker is stopped: 'jumpmq ctl start_app' starts it")));
         try {
-            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // Waits for a running sample.
+            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // Waits until a statistics sample that is in progress has finished.
         } catch (ExecutionException | TimeoutException e) {
             LOG.warn("Timed out waiting for the last statistics sample: {}", e.toString());
         } catch (InterruptedException e) {
@@ -412,7 +412,7 @@ public final class ManagementServer implements AutoCloseable {
         void run() throws Exception;
     }
 
-    /** Runs a step of a request, and sends any failure as an error response. */
+    /** Runs one stage of a request's handling, and sends any failure as an error response. */
     private static void answering(HttpServerExchange exchange, Step step) {
         try {
             step.run();

@@ -4,7 +4,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * A counter with two values: the total, and the count since the current epoch began. The epoch is a number that grows
- * with each change of the counted object. Any thread may count; a late count with an old epoch goes to the current one.
+ * with each change of the counted object, such as a ring. Any thread may count; an increment that names an outdated
+ * epoch is added to the current one.
  */
 public final class EpochCounter {
     private final LongAdder total = new LongAdder();

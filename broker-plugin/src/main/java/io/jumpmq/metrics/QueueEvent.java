@@ -15,8 +15,8 @@ public sealed interface QueueEvent {
             implements QueueEvent {}
 
     /**
-     * As {@link WaitTimedOut}, when a second queue in a chain of waits times out. All later waits of the chain have
-     * ended too.
+     * As {@link WaitTimedOut}, for a chain of ring waits, in which the awaited queue itself waits for another. A second
+     * queue of the chain has timed out, which has also ended all later waits of the chain.
      */
     record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
@@ -36,8 +36,8 @@ public sealed interface QueueEvent {
     record GateFull() implements QueueEvent {}
 
     /**
-     * An elastic queue's members have joined or left, or their weights have changed. Each scale is the factor by which
-     * that assignment's weights exceed those that users see.
+     * An elastic queue's members have joined or left, or their weights have changed. To get the weights that users see,
+     * divide those of {@code before} by {@code scaleBefore}, and those of {@code after} by {@code scaleAfter}.
      */
     record Reassigned(Assignment before, int scaleBefore, Assignment after, int scaleAfter) implements QueueEvent {}
 
@@ -81,7 +81,8 @@ public sealed interface QueueEvent {
     record Retrying(String exchange, String destination) implements QueueEvent {}
 
     /**
-     * The queue has had no consumer for the time that a ring's {@code x-retire-after} sets.
+     * The queue has had no consumer for the time that a ring's {@code x-retire-after} sets, so it is due to be retired:
+     * removed from the ring, with its messages moved to the other queues.
      *
      * @param refusal why the queue cannot be retired; null if its retirement begins
      */
@@ -105,6 +106,9 @@ public sealed interface QueueEvent {
      */
     record RetirementEnded(String exchange, long moved, long left, boolean wasInterrupted) implements QueueEvent {}
 
-    /** No replica can read a state record, so the queue starts without it. */
+    /**
+     * No replica can read one of the log records in which the queue stores its own state, so the queue starts without
+     * that record.
+     */
     record StateLost(long position) implements QueueEvent {}
 }

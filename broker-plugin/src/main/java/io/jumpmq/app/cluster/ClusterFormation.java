@@ -98,7 +98,7 @@ final class ClusterFormation {
     }
 
     /**
-     * Why a node that has found no cluster must still wait, or empty if it may found one now.
+     * Why a node that has discovered no existing cluster must still wait; empty if it may create a new cluster now.
      *
      * @param silent the nodes that have not answered, each with the reason
      * @param unchangedMillis how long lookups have had this result
@@ -145,7 +145,8 @@ final class ClusterFormation {
     }
 
     /**
-     * Asks the other nodes in turn until one admits this node, or this node's log shows which cluster it belongs to.
+     * Asks the other nodes in turn until one admits this node, or this node's copy of the catalog log shows which
+     * cluster it belongs to.
      */
     void join(Admission admission) throws IOException {
         String answer = "no response yet";

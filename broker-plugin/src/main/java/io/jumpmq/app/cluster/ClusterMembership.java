@@ -56,10 +56,13 @@ public final class ClusterMembership implements Membership {
 
     private static final long HANDOVER_MILLIS = 2_000;
 
-    /** How long a stop waits for the deletion of its transient queues: long enough for an election. */
+    /** How long a stopping node waits for the catalog to delete its transient queues: long enough for an election. */
     private static final long RELEASE_MILLIS = 3_000;
 
-    /** How long a drain waits for the next queue to be handed over. A stop waits {@link #RELEASE_MILLIS}. */
+    /**
+     * How long {@code ctl drain} waits for the next leader transfer to finish. A stopping node waits {@link
+     * #RELEASE_MILLIS} instead.
+     */
     private static final long DRAIN_MILLIS = 10_000;
 
     private final ClusterSettings settings;
@@ -161,7 +164,7 @@ public final class ClusterMembership implements Membership {
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
-        queues.serve(broker, self.name()); // Do this before any link opens: a peer opens its lanes at once.
+        queues.serve(broker, self.name()); // Do this before any link opens, because a peer can address this node's queues as soon as it is linked.
         begun.complete(null);
         BlockingCall.onLoop(catalogLoop, () -> {
             node.share(broker);
@@ -287,8 +290,8 @@ public final class ClusterMembership implements Membership {
     }
 
     /**
-     * Releases what earlier incarnations of this node have left in the catalog. The command goes through the catalog's
-     * log, so the node has caught up once it completes.
+     * Removes the transient objects, such as exclusive queues, that earlier incarnations of this node have left in the
+     * catalog. The command goes through the catalog's log, so the node has caught up once it completes.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The waiting thread receives the outcome.
     private void release(Broker broker, long patienceMillis) throws IOException {

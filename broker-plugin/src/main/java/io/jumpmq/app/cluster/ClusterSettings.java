@@ -232,7 +232,10 @@ public record ClusterSettings(
         return tls == null ? null : tls.context();
     }
 
-    /** A copy of these settings that joins the contact's cluster, whatever discovery was configured before. */
+    /**
+     * A copy of these settings that joins the cluster of the node at {@code contact}, whatever discovery was configured
+     * before.
+     */
     public ClusterSettings joining(String contact) {
         return new ClusterSettings(
                 listen,

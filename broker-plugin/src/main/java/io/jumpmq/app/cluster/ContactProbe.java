@@ -35,7 +35,7 @@ public final class ContactProbe implements LaneHandler {
     private ContactProbe() {}
 
     /**
-     * Connects to the first contact, and returns the id of the node that answers.
+     * Connects to the first of the configured peer addresses, and returns the id of the node that answers.
      *
      * @throws IllegalArgumentException if no node answers, or either end does not trust the other
      */
@@ -56,11 +56,11 @@ public final class ContactProbe implements LaneHandler {
     }
 
     /**
-     * Checks that no other node of the cluster runs a snapshot version. A node that does not answer passes: the links
-     * refuse it later.
+     * Checks that no other node of the cluster runs a development snapshot from before release 0.2.0. A node that does
+     * not answer passes this check; if it is too old, its link is refused later.
      *
      * @param cluster the cluster as this node's data directory records it
-     * @throws IllegalArgumentException if a node runs a snapshot version
+     * @throws IllegalArgumentException if a node runs such a snapshot
      */
     public static void requireNoSnapshot(ClusterSettings settings, String name, NodeId self, ClusterRecord cluster)
             throws IOException {

@@ -43,7 +43,7 @@ public interface Membership extends AutoCloseable {
         return false;
     }
 
-    /** Whether this node is fit to serve clients, as far as its cluster is concerned. Thread-safe. */
+    /** Whether this node's links to the rest of the cluster let it serve clients. Thread-safe. */
     Fitness fitness();
 
     /**

@@ -14,7 +14,10 @@ import java.util.concurrent.TimeUnit;
 final class Rediscovery implements AutoCloseable {
     private static final long ROUND_MILLIS = 2_000;
 
-    /** While all members are reachable, discovery only checks for a second cluster, once in this many rounds. */
+    /**
+     * While all members are reachable, only one in this many periodic runs repeats the discovery, which then serves
+     * only to detect a second cluster.
+     */
     private static final int QUIET_ROUNDS = 15;
 
     private final Discovery discovery;

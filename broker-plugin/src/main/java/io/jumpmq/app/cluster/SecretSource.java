@@ -64,8 +64,8 @@ record SecretSource(Settings settings, Map<String, String> environment) {
     }
 
     /**
-     * The secret from the Erlang cookie file. Only a configuration that forms its cluster with RabbitMQ's keys uses
-     * that file.
+     * The secret from the Erlang cookie file. That file is used only if peer discovery is configured with RabbitMQ's
+     * {@code cluster_formation} settings.
      */
     private Optional<ClusterSecret> cookieFile() {
         String home = environment.get("HOME");

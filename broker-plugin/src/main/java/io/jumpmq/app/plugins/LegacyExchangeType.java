@@ -34,7 +34,10 @@ final class LegacyExchangeType implements ExchangeType {
         this.type = type;
     }
 
-    /** Loads the legacy types from the class path. No release has loaded them from a plugins directory. */
+    /**
+     * Loads the legacy types from the class path. The plugins directory is not searched, because no release has loaded
+     * legacy types from there.
+     */
     static List<ExchangeType> onClassPath() {
         return ServiceLoader.load(io.jumpmq.broker.exchange.ExchangeType.class).stream()
                 .<ExchangeType>map(provider -> new LegacyExchangeType(provider.get()))

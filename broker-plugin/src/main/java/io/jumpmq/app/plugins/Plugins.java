@@ -31,7 +31,10 @@ public final class Plugins implements AutoCloseable {
 
     private final List<ExchangeType> types = new ArrayList<>();
 
-    /** Built-in types that earlier releases left to plugins. Such a plugin takes precedence, so that its keys keep their queues. */
+    /**
+     * The built-in types that earlier releases offered only as plugins. An installed plugin of the same name takes
+     * precedence, so that keys are still routed to the same queues.
+     */
     private final List<ExchangeType> replaceable = new ArrayList<>();
 
     private final List<PluginJar> jars = new ArrayList<>();
@@ -51,7 +54,8 @@ public final class Plugins implements AutoCloseable {
             }
         }
         for (ExchangeType type : LegacyExchangeType.onClassPath()) {
-            // A jar that serves several releases offers its type through both interfaces.
+            // A jar that is built for several JumpMQ releases offers its type through both the legacy and the current
+            // interface.
             if (broughtBy.putIfAbsent(type.name(), "the class path") == null) {
                 types.add(type);
             }

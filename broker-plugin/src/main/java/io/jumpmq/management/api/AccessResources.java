@@ -190,7 +190,8 @@ public final class AccessResources {
             }
         }
         if (existing == null && call.user() instanceof User) {
-            // As in RabbitMQ, the creator of a virtual host may use it. A token has only its scopes.
+            // As in RabbitMQ, the creator of a virtual host gets all permissions in it. A user who logged in with an
+            // OAuth 2 token gets none, since only the token's scopes count.
             commands.add(new Command.SetPermission(name, call.user().name(), Permission.ALL));
         }
         if (!commands.isEmpty()) {

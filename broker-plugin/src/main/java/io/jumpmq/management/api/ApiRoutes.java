@@ -8,14 +8,14 @@ import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 
-/** Registers the resources of this package. */
+/** Registers all routes of the HTTP API that this package implements. */
 public final class ApiRoutes {
     private ApiRoutes() {}
 
     /**
      * Adds the routes of a running broker.
      *
-     * @param parts runs the requests of other nodes
+     * @param parts runs the requests that other nodes forward to this one
      * @param memory the memory budget for those requests
      */
     public static void addRunning(

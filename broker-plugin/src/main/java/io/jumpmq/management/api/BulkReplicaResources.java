@@ -89,8 +89,8 @@ final class BulkReplicaResources {
             if (successor != null) {
                 leads.add(new LeaderBalance.Lead<>(queue, successor, List.of()));
             } else if (preferred != null && candidates.contains(preferred)) {
-                // Transfer the queue to its preferred leader now. It would return there later anyway, and upset the
-                // balance.
+                // Transfer the queue to its preferred leader now. Otherwise that transfer would happen by itself after
+                // the rebalance, and upset the balance.
                 plan.put(queue, preferred);
                 leads.add(new LeaderBalance.Lead<>(queue, preferred, candidates));
             } else {

@@ -28,7 +28,7 @@ final class ClusterTotals {
 
     private ClusterTotals() {}
 
-    /** The first available node's document, with the counted fields summed over all nodes. */
+    /** The document of the first node that has answered, with the fields in {@link #COUNTED} summed over all nodes. */
     static Map<String, @Nullable Object> ofDocuments(List<ScatterGather.Part> parts) {
         Map<String, @Nullable Object> sum = new LinkedHashMap<>();
         for (ScatterGather.Part part : parts) {

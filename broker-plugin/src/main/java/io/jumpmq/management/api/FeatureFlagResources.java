@@ -44,8 +44,8 @@ final class FeatureFlagResources {
                                     ENABLED),
                             flag("maintenance_mode_status", "Maintenance mode", ENABLED),
                             flag("quorum_queue", "Quorum queues", ENABLED),
-                            // Clients such as NServiceBus check it for at-least-once dead lettering, which RabbitMQ
-                            // ties to it.
+                            // Clients such as NServiceBus check this flag before they use at-least-once dead lettering,
+                            // because RabbitMQ requires the flag for that feature.
                             flag(
                                     "stream_queue",
                                     "At-least-once dead lettering; streams themselves are not supported",

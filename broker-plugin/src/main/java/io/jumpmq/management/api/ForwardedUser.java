@@ -13,8 +13,9 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user in a request that one node forwards to another. The catalog does not know a token's holder, so the request carries the
- * token's grants. It then omits the field {@code user}: an older node would answer with the rights of a catalog user of that name.
+ * Writes and reads the user's identity in a request that one node forwards to another. A user who logged in with a
+ * token is not in the catalog, so the request carries the token's grants. Such a request omits the field {@code user},
+ * because a node of an earlier release would answer with the rights of a catalog user of that name.
  */
 final class ForwardedUser {
     private static final String USER = "user";

@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning about each setting that has no effect: once per object for an argument, and once per policy for a
- * policy key. A policy that another one displaces is reported once per pair of policies. Automatic acknowledgement on
- * an elastic queue is reported too, because it breaks per-key ordering. Thread-safe.
+ * policy key. A policy that does not apply because another matching policy takes precedence is reported once per pair
+ * of policies. Automatic acknowledgement on an elastic queue is reported too, because it breaks per-key ordering.
+ * Thread-safe.
  */
 public final class IgnoredSettingsLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");

@@ -126,7 +126,7 @@ final class KeyResources {
                     0);
             vhost.routeOrDrop(exchange, letter.message(), routing);
         }
-        // At-least-once dead lettering waits for a target.
+        // With at-least-once dead lettering, an unroutable dead letter is not dropped but waits for a target.
         return routing.queues().size() > 0 || settings.deadLettersAtLeastOnce();
     }
 

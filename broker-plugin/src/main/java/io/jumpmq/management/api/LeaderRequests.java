@@ -31,7 +31,7 @@ final class LeaderRequests {
     private final Node node;
     private final ScatterGather gathering;
 
-    /** Sends a request to a queue. It is called on that queue's own event loop. */
+    /** A request to a queue's leader. It is called on that queue's own event loop. */
     interface Request<R> {
         void send(QueueLeader leader, Loop loop, Receiver<QueueReply<R>> reply);
     }
@@ -54,9 +54,10 @@ final class LeaderRequests {
     }
 
     /**
-     * A handler that runs on the leader's node, for the same user. It must not ask other nodes.
+     * Wraps a handler so that it runs on the node that leads the queue, as the user who sent the request. The handler
+     * must not send requests to other nodes.
      *
-     * @param name identifies the request between nodes
+     * @param name identifies the handler in requests between nodes
      */
     Function<Call, Answer> route(String name, BiFunction<Call, QueueRecord, Answer> handler) {
         gathering.part(

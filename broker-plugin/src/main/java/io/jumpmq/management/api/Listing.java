@@ -174,8 +174,8 @@ final class Listing {
     // Lists that are merged from several nodes.
 
     /**
-     * The request to send to each node for its part of a list. It asks for all items up to the end of the requested
-     * page.
+     * The request that asks one node for its own items of a cluster-wide list. It covers all items up to the end of the
+     * requested page.
      */
     static Call ofPart(Call call) {
         Paging paging = paging(call);
@@ -326,7 +326,7 @@ final class Listing {
         return some;
     }
 
-    @SuppressWarnings("unchecked") // Only this method puts maps there.
+    @SuppressWarnings("unchecked") // Only this method puts nested maps into the document.
     private static Map<String, @Nullable Object> inner(Map<String, @Nullable Object> into, String name) {
         return (Map<String, @Nullable Object>)
                 into.compute(name, (unused, there) -> there instanceof Map ? there : new LinkedHashMap<>());

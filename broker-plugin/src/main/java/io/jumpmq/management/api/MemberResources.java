@@ -138,8 +138,8 @@ public final class MemberResources {
     }
 
     /**
-     * Reads weights by member id; null removes a member's weight. Weight 0 is refused: on a ring it means that a
-     * destination gets no keys.
+     * Reads weights by member id; null removes a member's weight. Weight 0 is refused, so that it is not confused with
+     * a ring's weight 0, which gives a destination no keys.
      */
     public static List<MemberWeight> weights(Fields byMember) {
         List<MemberWeight> all = new ArrayList<>();

@@ -32,8 +32,8 @@ final class PeekResources {
     private static final int MAX_PAYLOAD_BYTES = 50_000;
 
     /**
-     * The routing key for which the user needs topic read permission. A peek can show any message, as a binding with
-     * this key would.
+     * The routing key against which a peek checks the user's topic read permission. A peek can show any message, so it
+     * needs the same permission as a binding with this wildcard.
      */
     private static final String ALL_TOPICS = "#";
 
@@ -89,8 +89,8 @@ final class PeekResources {
     }
 
     /**
-     * Responds with the first message of the requested key. In a plain queue, it prefers the key's failing message,
-     * since that is the one that a skip removes.
+     * Responds with the first message of the requested key. In a plain queue, it prefers a message of that key whose
+     * deliveries keep failing, since the skip operation would remove that one.
      */
     private Answer first(Call call, QueueRecord queue) {
         requireRead(call);
@@ -112,7 +112,10 @@ final class PeekResources {
         return Answer.of(document(first.message(), first.position()));
     }
 
-    /** Whether the key is the message's routing key or, for a dead letter, the key that selects it for a redrive. */
+    /**
+     * Whether the key is the message's routing key or, for a dead letter, the key by which a redrive (a return to the
+     * queue where it died) would select it.
+     */
     private static boolean hasKey(VirtualHost vhost, QueueRecord queue, Message message, byte[] key) {
         ReturnRoute route = ReturnRoute.of(vhost, queue.name(), message);
         return Arrays.equals(message.routingKey(), key)

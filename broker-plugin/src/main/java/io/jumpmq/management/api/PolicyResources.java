@@ -79,7 +79,10 @@ public final class PolicyResources {
                 PolicyResources::document);
     }
 
-    /** By policy name: the conflicts in which it displaces another policy, or is displaced. */
+    /**
+     * The conflicts of each policy, by its name. Two policies conflict if both match an object, to which only one can
+     * apply.
+     */
     private static Map<String, List<PolicyConflict>> conflicts(VirtualHost vhost, boolean operator) {
         Map<String, List<PolicyConflict>> byName = new HashMap<>();
         for (PolicyConflict conflict : PolicyConflict.in(vhost)) {

@@ -23,7 +23,7 @@ final class PropertiesKey {
         return format(routingKey, arguments, PropertiesKey::erlangHash);
     }
 
-    /** The key that releases up to d75d6c42 gave the binding. */
+    /** The key that JumpMQ builds up to commit d75d6c42 gave the binding. */
     static String legacy(String routingKey, FieldTable arguments) {
         return format(routingKey, arguments, PropertiesKey::checksum);
     }

@@ -216,7 +216,8 @@ final class QueueResources {
             throw HttpError.badRequest("truncate must be a number of bytes, not " + truncate);
         }
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
-        // An explicit reject counts as a failed delivery only if the queue counts deliveries as RabbitMQ does.
+        // In a queue that parks failing keys, a requeue over HTTP must not count as a failed delivery. In other queues
+        // it counts, as in RabbitMQ.
         Settlement settlement =
                 asked == Settlement.REQUEUE && queue.settings().isolatesFailures() ? Settlement.RELEASE : asked;
         CompletableFuture<OperatorChannel.Held> fetching = channel.hold(
@@ -231,7 +232,7 @@ final class QueueResources {
     /**
      * Writes the messages to the response, and only then settles them. If the writing fails, they return to the queue.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // Nothing waits for the returned messages.
+    @SuppressWarnings("FutureReturnValueIgnored") // Nothing waits until the messages are requeued.
     private static void hand(
             CompletableFuture<OperatorChannel.Held> fetching,
             Settlement how,
@@ -245,8 +246,8 @@ final class QueueResources {
             fetching.thenAccept(late -> late.settle(Settlement.RELEASE));
             throw e;
         }
-        // Respond even if the queue does not confirm in time: the messages may be gone already, and an error would lose
-        // them.
+        // Respond even if the queue does not confirm the settlement in time: it may have removed the messages already,
+        // and an error response would lose them.
         held.settle(how)
                 .orTimeout(SETTLING_SECONDS, TimeUnit.SECONDS)
                 .handle((done, failure) -> how)

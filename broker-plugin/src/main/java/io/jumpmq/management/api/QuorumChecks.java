@@ -49,8 +49,9 @@ final class QuorumChecks {
         ReplicaHealth health = new ReplicaHealth(node);
         NodeAvailability agreed = node.broker().catalog().cluster().availability();
         Predicate<NodeId> stays = id -> !id.equals(self) && health.isOnline(id) && agreed.isEligible(id);
-        // Only replicated queues are checked. Until all nodes support replication, no queue can gain a replica, and
-        // waiting for one would stall the upgrade.
+        // Only queues that already have a replica set are checked. During a rolling upgrade, no queue can gain a
+        // replica until all nodes support replication, so failing the check for the other queues would stall the
+        // upgrade.
         List<QueueRecord> queues =
                 QueueSelection.quorumQueues(node.broker().catalog().vhosts(), queue -> {
                     ReplicaSet set = queue.replicas();

@@ -31,10 +31,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a redrive that one request carries out, on the node that leads the dead-letter queue. The client passes
- * the state from one batch to the next in a cursor, so an interrupted redrive leaves no state on the broker.
+ * One batch of a redrive, which returns dead letters to the queues in which they died. One request runs one batch, on
+ * the node that leads the dead-letter queue. The client passes the state from one batch to the next in a cursor, so an
+ * interrupted redrive leaves no state on the broker.
  *
- * <p>A queue that fails to take a message gets no more in this redrive, so no message overtakes an earlier one of its key.
+ * <p>A queue that fails to take a message gets no more in this redrive, so no message overtakes an earlier one of its
+ * key.
  *
  * <p>A leader transfer of the dead-letter queue waits for the messages in flight and refuses further ones. The batch
  * then ends at the first refused message, and the next leader continues from there.
@@ -88,7 +90,8 @@ final class RedriveBatch {
 
     Map<String, @Nullable Object> run() {
         Browsed page = leaders.browse(source, Math.max(0, cursor.number("next", 0)));
-        // Messages that are dead-lettered again come after this position.
+        // The redrive ends where the queue ended when it began, so that it does not pick up messages that are
+        // dead-lettered again.
         long end = Math.min(page.end(), cursor.number("end", Long.MAX_VALUE));
         long deadline = node.clock().nowMillis() + MAX_MILLIS;
         next = page.next();
@@ -111,7 +114,7 @@ final class RedriveBatch {
             throw new LeaderRequests.LeaderChanging(source);
         }
         QueueReply<Long> safe = leaders.send(source, QueueLeader::checkpoint).get();
-        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // A leader transfer replicates the removals.
+        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // Not being the leader any more is no error: the leader transfer has replicated this batch's removals.
             safe.orThrow(source);
         }
         Map<String, Integer> leftByReason = new TreeMap<>();

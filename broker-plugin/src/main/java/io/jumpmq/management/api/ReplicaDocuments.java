@@ -14,7 +14,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of one queue's document that describe its replicas and its move. Only the leader's node knows lag and progress. */
+/**
+ * The fields of a queue's document that describe its replicas, and any move to another node. Only the leader's node
+ * knows the replicas' lag and the move's progress.
+ */
 final class ReplicaDocuments {
     static final String REPLICATION = "replication";
     static final String MOVE = "move";

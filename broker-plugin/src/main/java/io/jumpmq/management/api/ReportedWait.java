@@ -14,10 +14,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues that wait for another queue to settle its older messages, after a change of an ordered ring.
+ * A ring wait as the API reports it: after a change of an ordered ring, the queues that gained keys wait until the
+ * queue that lost them (the awaited queue) has settled its older messages.
  *
  * @param waiting the names of the waiting queues, sorted
- * @param isChained whether the awaited queue itself waits for an earlier change
+ * @param isChained whether the awaited queue is itself waiting, because of an earlier change
  */
 public record ReportedWait(RingWait ringWait, List<String> waiting, boolean isChained) {
     /** A virtual host's waits by exchange, the oldest first. */

@@ -22,7 +22,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Starts, shows and cancels the {@linkplain Retirement retirements} of a ring's queues. */
+/**
+ * The routes that start, show and cancel {@linkplain Retirement retirements}. A retirement removes a queue from its
+ * ring, and moves its messages to the queues that take over its keys.
+ */
 final class RetirementResources {
     private final Node node;
     private final RingPauses pauses;

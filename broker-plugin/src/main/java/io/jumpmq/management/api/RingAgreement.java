@@ -68,8 +68,10 @@ final class RingAgreement {
     }
 
     /**
-     * Records the value that a node reports at {@code place} in the sequence of changes, and returns whether another
-     * node has reported a different value there.
+     * Records the value that a node reports, and returns whether another node that has applied the same changes has
+     * reported a different value.
+     *
+     * @param place identifies the last change that the node has applied
      */
     private static boolean differs(
             Map<@Nullable Object, @Nullable Object> seen, @Nullable Object place, @Nullable Object value) {

@@ -29,14 +29,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports when the queues that lost keys in a ring change have finished their older messages. The client keeps the
- * state: it fetches a <i>mark</i> for each queue, a position above all those messages, and then polls with the marks.
+ * Reports when the queues that lost keys in a ring change have settled the messages from before the change. The client
+ * keeps the state: it fetches a <i>mark</i> for each queue, a position above all those messages, and then polls with
+ * the marks.
  *
  * <p>Every node must contribute to a mark, because each may have publishes in flight. Routers need not: once a queue's
  * node has applied the change, it refuses messages that a router has routed by an older ring.
  *
- * <p>A queue answers both requests only when its state is safe. So a failover can neither give an older message a
- * position above the mark, nor restore one that was reported as finished.
+ * <p>A queue answers the request for its mark, and each poll, only once all replicas in sync have flushed its state. So
+ * a failover can neither give an older message a position above the mark, nor restore one that was reported as settled.
  */
 final class RingDrainResources {
     /**
@@ -78,7 +79,7 @@ final class RingDrainResources {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
         RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
-        List<String> unused = call.awaitAll(); // A node that still lags says so in its response.
+        List<String> unused = call.awaitAll(); // A node that has not applied the ring change in time reports that in its response below.
         byte[] request = Json.write(Map.of(
                 "epoch",
                 change.after().epoch(),

@@ -140,7 +140,8 @@ public final class RingForecast<D> {
      */
     List<Map<String, @Nullable Object>> movedPausedKeys() {
         List<Map<String, @Nullable Object>> moved = new ArrayList<>();
-        // Cached by the key's destinations, because each result walks all flows.
+        // Caches whether a key with an unknown hash may move, by the destinations that lead to its queue. Computing
+        // that examines every pair of destinations between which keys move.
         Map<JsonNode, Boolean> withoutHash = new HashMap<>();
         for (JsonNode paused : status.path(RingPauses.FIELD)) {
             boolean isCertain = paused.hasNonNull("hash");

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reserves the memory for a request about a ring. A small request can describe millions of buckets or flows. */
+/**
+ * Reserves the memory for a request about a ring. A small request can produce millions of buckets, or millions of pairs
+ * of destinations between which keys move.
+ */
 final class RingMemory {
     /** Each bucket needs a reference in the new ring, and one in the index that is used to change it. */
     private static final long BYTES_PER_BUCKET = 8;

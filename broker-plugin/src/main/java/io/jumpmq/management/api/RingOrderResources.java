@@ -24,12 +24,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Shows which queues of an ordered ring wait for which, and releases them. */
+/**
+ * The routes that show which queues of an ordered ring wait for which after a ring change, and that let an operator end
+ * those waits.
+ */
 final class RingOrderResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
     private static final int MAX_WAITS = 100;
 
-    /** In a node's counts, this prefix marks the name of a waiting queue that has reached its length limit. */
+    /**
+     * In the map that {@code ownCounts} returns, this prefix marks the name of a waiting queue that has reached its
+     * length limit.
+     */
     private static final String FULL = "full/";
 
     private final Node node;
@@ -149,8 +155,8 @@ final class RingOrderResources {
     }
 
     /**
-     * Records that an operator has moved messages out of a queue while other queues waited for it, which can break
-     * their order.
+     * Records that an operator has moved messages out of a queue during a ring wait for that queue, which can break the
+     * per-key order.
      */
     static void recordMove(Call call, QueueRecord queue, List<RingWait> awaited) {
         LOG.warn(

@@ -79,7 +79,7 @@ final class RingPauses {
         return survey(call).keys;
     }
 
-    /** As {@link #all}, but waits for the queues that would lose keys by a change and are failing over. */
+    /** As {@link #all}, but first waits for each queue that is failing over and would lose keys through this change. */
     List<Map<String, @Nullable Object>> before(Call call, RingChange<RingMember> change) {
         return complete(call, survey(call), change);
     }
@@ -130,7 +130,7 @@ final class RingPauses {
         }
         keys.sort(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))));
         if (!node.broker().catalog().cluster().allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            return new Survey(keys, List.of()); // An older node never reports which queues answered.
+            return new Survey(keys, List.of()); // A node of an earlier release does not report which queues answered.
         }
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
@@ -257,8 +257,8 @@ final class RingPauses {
         RingState<RingMember> now = ring.state();
         List<RingState<RingMember>> earlier =
                 ring.history().stream().map(entry -> entry.change().before()).toList();
-        // Caches the routing by hash. All keys without a hash have the same routes, and finding those walks each ring
-        // of the history.
+        // Caches the routing by the key's hash. All keys whose hash is unknown share one entry, which is expensive to
+        // compute because it examines every earlier state of the ring.
         Map<OptionalLong, Routing> routings = new HashMap<>();
         for (byte[] key : keys) {
             RingKey routed = RingKey.of(ring, queue, entrances, key);

@@ -109,7 +109,7 @@ public final class RingReachability {
         return states.contains(RUNNING) ? DEGRADED : DOWN;
     }
 
-    /** The queues that an exchange is bound to, directly or through other exchanges, alternate ones included. */
+    /** The queues that an exchange can route to, directly or through other exchanges, alternate ones included. */
     private Set<QueueRecord> queuesBehind(ExchangeRecord exchange) {
         VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
         if (vhost == null) {

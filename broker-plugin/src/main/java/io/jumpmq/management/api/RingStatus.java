@@ -200,7 +200,7 @@ final class RingStatus {
         return RingReachability.DOWN.equals(destination.get("state"));
     }
 
-    /** How many of the hashes go to each member. */
+    /** How many of these key hashes the ring routes to each destination. */
     private static long[] sampled(RingState<RingMember> state, List<RingMember> members, long[] hashes) {
         Map<RingMember, Integer> index = new HashMap<>();
         members.forEach(member -> index.put(member, index.size()));

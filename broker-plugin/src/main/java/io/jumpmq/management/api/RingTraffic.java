@@ -36,7 +36,7 @@ final class RingTraffic {
     private final Map<Long, byte[]> keysByHash = new HashMap<>();
     private long messages;
 
-    /** Adds up the parts. Messages count only if they were routed in the epoch of {@code state}. */
+    /** Adds up the nodes' counts. Messages count only if they were routed in the epoch of {@code state}. */
     RingTraffic(List<ScatterGather.Part> parts, RingState<RingMember> state) {
         for (ScatterGather.Part part : parts) {
             Object document = part.document();

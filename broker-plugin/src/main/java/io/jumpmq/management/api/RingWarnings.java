@@ -21,8 +21,8 @@ public final class RingWarnings<D> {
     private static final int MAX_NAMES = 5;
 
     /**
-     * A change gets no warning for moving up to this multiple of the minimum share of keys. Removing a destination
-     * moves up to about twice the minimum.
+     * A change gets no warning if it moves at most this multiple of the least share of keys that the new weights
+     * require. Removing a destination moves up to about twice that share.
      */
     private static final double USUAL_MULTIPLE = 2;
 

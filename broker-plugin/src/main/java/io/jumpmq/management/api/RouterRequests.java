@@ -11,14 +11,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Sends a request to the routers, which may be many and distant, at a bounded cost to the caller. Thread-safe. */
+/**
+ * Forwards a management request to the routers. They may be many and distant, so both the number that is asked and the
+ * time to wait are limited. Thread-safe.
+ */
 final class RouterRequests {
     static final int MAX_ROUTERS = 100;
 
     private static final long TIMEOUT_MILLIS = 3_000;
 
     /**
-     * The shorter timeout for a router that did not answer its last request, so that it does not slow down every page.
+     * The shorter timeout for a router that did not answer its last request, so that it does not slow down every later
+     * API request.
      */
     private static final long RETRY_TIMEOUT_MILLIS = 100;
 
@@ -43,7 +47,8 @@ final class RouterRequests {
         return reply.thenApply(answer -> {
                     silent.remove(router);
                     return answer;
-                    // A timeout must not cancel the step above, since a late reply also shows that the router responds.
+                    // Time out a copy, so that the callback above still runs for a late reply, which shows that the
+                    // router responds.
                 })
                 .copy()
                 .orTimeout(silent.contains(router) ? RETRY_TIMEOUT_MILLIS : TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)

@@ -33,8 +33,8 @@ public final class ShovelParameters {
 
     /** The command that declares a shovel for the user of a request. */
     static Command command(Call call, String vhost, Fields parameter) {
-        // A token's holder is not recorded as the declarer. The catalog has no permissions for a token, and may have
-        // those of another user with the same name.
+        // A user who logged in with a token is not recorded as the declarer. The catalog has no permissions for a
+        // token, and may have those of another user with the same name.
         String caller = call.user() instanceof User ? call.user().name() : "";
         String declarer = call.isAdministrator() ? parameter.text(RuntimeParameters.DECLARED_BY, caller) : caller;
         Shovel shovel = new Shovel(vhost, call.at("name"), declarer, value(parameter));
@@ -61,8 +61,9 @@ public final class ShovelParameters {
     }
 
     /**
-     * Checks a URI that refers to this broker and has no password. Unless the caller is an administrator, the shovel
-     * must act as its declarer, and the acting user must have access to the virtual host.
+     * Checks a URI that refers to this broker and has no password. The shovel then acts as the URI's user, or else as
+     * the user who declares it. Only an administrator may name another user. The acting user must have access to the
+     * virtual host.
      */
     private static void requireUsable(Call call, ShovelUri uri, String declarer) {
         String actor = Objects.requireNonNullElse(uri.user(), declarer);

@@ -135,7 +135,7 @@ final class ShovelResources {
         Map<String, Map<String, @Nullable Object>> reported = new HashMap<>();
         for (ScatterGather.Part part : parts) {
             for (Map<String, @Nullable Object> one : Listing.maps(part.document())) {
-                // While a shovel changes nodes, the old node may still report that its worker ended.
+                // While a shovel moves to another node, the old node may still report it as ended.
                 reported.merge(
                         key(one.get("vhost"), one.get("name")),
                         one,
@@ -196,7 +196,7 @@ final class ShovelResources {
     }
 
     private static void describe(Map<String, @Nullable Object> map, String side, ShovelSettings.End end, int uri) {
-        // A worker may still report the index of a URI from before the shovel was replaced.
+        // The running shovel may still report an index into the URI list of a definition that has since been replaced.
         map.put(side + "uri", end.uris().get(uri < end.uris().size() ? uri : 0).shown());
         map.put(side + "protocol", end.protocol());
         map.computeIfAbsent(side + "queue", absent -> end.queue());

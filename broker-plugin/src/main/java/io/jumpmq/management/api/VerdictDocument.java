@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An elastic queue's {@link Verdict} as a JSON document. It includes two sentences for operators, which both the web
- * page and the command line show.
+ * The JSON document of an elastic queue's {@link Verdict}, which says whether its consumers keep up, and if not, why.
+ * It includes two sentences for operators, which both the web page and the command line show.
  */
 final class VerdictDocument {
     private VerdictDocument() {}
@@ -46,8 +46,8 @@ final class VerdictDocument {
     }
 
     /**
-     * Names the verdict's member. A generated id means nothing to an operator, so the consumer tag is added to it. The
-     * leader does not know the consumer's connection.
+     * Names the member that the verdict is about. A generated id means nothing to an operator, so the consumer tag is
+     * added to it. The connection is not named, because the queue's leader does not know it.
      */
     private static String member(Verdict verdict, ElasticSnapshot now) {
         return "'" + verdict.member() + "'"

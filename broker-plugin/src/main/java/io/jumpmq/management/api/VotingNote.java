@@ -4,7 +4,7 @@ import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.MemberState;
 import java.util.List;
 
-/** Tells operators why members have no vote, and what an even number of voters means. */
+/** Tells operators why some cluster nodes have no vote on catalog changes, and what an even number of voters means. */
 final class VotingNote {
     private VotingNote() {}
 
@@ -18,7 +18,7 @@ final class VotingNote {
     }
 
     static String of(int voters, List<String> learners) {
-        if (voters == 0) { // This node has no catalog log to tell it who votes.
+        if (voters == 0) { // This node does not have the catalog's log, so it does not know who votes.
             return "";
         } else if (voters % 2 == 0) {
             return even(voters, learners);

@@ -124,8 +124,8 @@ final class DefinitionImport {
     }
 
     /**
-     * Warns of policies that displace each other. This runs after the commands, because only the catalog knows what the
-     * policies match.
+     * Warns of policies that match the same objects, so that only one of them applies. This runs after the import's
+     * commands, because only the catalog knows what the policies match.
      */
     private void warnOfConflicts(String name, Map<Policy, Element> elements) {
         VirtualHost vhost = node.broker().catalog().vhost(name);
@@ -241,9 +241,9 @@ final class DefinitionImport {
     }
 
     /**
-     * Whether one of the file's policies that make rings ordered would forbid this exchange-to-exchange binding. Only
-     * such bindings are created early. The others keep the file's order, which decides a ring's buckets if the file
-     * does not have the ring.
+     * Whether this exchange-to-exchange binding would be refused once one of the file's policies has made its source an
+     * ordered ring. Only such bindings are created before the policies. The others keep the file's order, because that
+     * order determines a ring's buckets if the file does not list them.
      */
     private boolean isForbiddenByOrdering(Command.Bind bind) {
         return bind.kind() == DestinationKind.EXCHANGE
@@ -339,9 +339,8 @@ final class DefinitionImport {
     }
 
     /**
-     * Adds a global parameter. Names that begin with "internal" are left out of RabbitMQ's exports, where they hold
-     * internal state such as the cluster's id. JumpMQ exports only what users have set, so all of its parameters are
-     * imported.
+     * Adds a global parameter. A name that begins with "internal" is imported only from a JumpMQ export, which has only
+     * what users have set. In RabbitMQ's exports, such names hold internal state such as the cluster's id.
      */
     private void addGlobalParameter(Element element, Fields fields) {
         String name = fields.requiredText("name");
@@ -367,7 +366,10 @@ final class DefinitionImport {
         }
     }
 
-    /** Adds a shovel. One that cannot run is skipped, so that a file that 0.2.0 accepted still starts a node. */
+    /**
+     * Adds a shovel. One that cannot run is skipped instead of failing the import, so that a node still starts with a
+     * definitions file that release 0.2.0 accepted.
+     */
     private void addShovel(Element element, Fields fields) {
         Catalog catalog = node.broker().catalog();
         String vhost = element.vhost();

@@ -62,8 +62,8 @@ final class EncodedArguments {
     }
 
     /**
-     * The arguments of an imported element. An encoded value applies only while {@code arguments} still shows it, so an edit of
-     * the file wins.
+     * The arguments of an imported element. A Base64-encoded value is used only if its JSON form still equals the value
+     * in {@code arguments}, so an edit of {@code arguments} takes effect.
      *
      * @param warn receives a warning for each encoded value that an edit has replaced
      * @throws HttpError when either field is malformed

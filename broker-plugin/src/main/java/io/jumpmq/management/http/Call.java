@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param path the path's parameters by name, decoded
  * @param query the query's parameters, decoded
  * @param headers gives a header's raw value by name, or null if it is missing
- * @param memory the request's reservation, which it increases before it builds anything large
+ * @param memory the request's memory reservation, which a handler increases before it builds anything large
  */
 @SuppressWarnings("ArrayRecordComponent") // Calls are never compared.
 public record Call(

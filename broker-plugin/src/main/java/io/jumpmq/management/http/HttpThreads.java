@@ -62,7 +62,7 @@ public final class HttpThreads implements AutoCloseable {
 
     private static final int IDLE_THREAD_SECONDS = 30;
 
-    /** How long each step of a stop waits for its threads. */
+    /** How long a shutdown waits for each group of threads. */
     private static final int STOP_SECONDS = 2;
 
     private final ExecutorService tasks = pool("jumpmq-http-task", MAX_TASK_THREADS, 4 * HttpConnections.MAX_SOCKETS);
@@ -96,7 +96,7 @@ public final class HttpThreads implements AutoCloseable {
                 });
         pool.allowCoreThreadTimeOut(true);
         pool.setRejectedExecutionHandler((task, unused) -> {
-            if (!pool.isShutdown()) { // After a shutdown, the task's connection is about to be closed.
+            if (!pool.isShutdown()) { // A task that is rejected after a shutdown can be dropped, because its connection is about to be closed.
                 throw new RejectedExecutionException(name + " has " + waiting + " waiting tasks");
             }
         });

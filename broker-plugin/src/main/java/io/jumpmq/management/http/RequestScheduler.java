@@ -36,7 +36,7 @@ public final class RequestScheduler {
     private final int threads;
     private final int maxWaiting;
 
-    /** The owners that have requests. The most recently served one is last. */
+    /** The requests of each user who has any, and of the node itself. The most recently served entry is last. */
     private final Map<Owner, Requests> owners = new LinkedHashMap<>();
 
     private int running;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Garbage collection metrics under Micrometer's names, read from the JVM only during a scrape. Micrometer's own binder
  * subscribes to a notification for every collection, which costs up to half as much as a short collection itself.
  *
- * <p>Without notifications, the cause of a pause is unknown, the maximum pause is the latest one, and the
+ * <p>Without notifications, the cause of a pause is unknown, the latest pause is reported as the maximum, and the
  * allocation and promotion counters are lower bounds.
  */
 final class GcMetrics implements MeterBinder {

@@ -80,7 +80,7 @@ final class ReplicationMetrics {
 
     /**
      * Adds RabbitMQ's Raft metrics, for its dashboard. JumpMQ's queues do not use Raft, so a leader epoch is reported
-     * as a term, and a batch as a log entry.
+     * as a term, and each batch of records that the leader writes as a log entry.
      */
     private static void addRaft(MetricFamilies families, long epoch, Batches batches, String... labels) {
         long committed = batches.committed();

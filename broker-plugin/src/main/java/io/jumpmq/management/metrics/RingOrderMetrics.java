@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the metrics of ordered rings' waits for one scrape. */
+/** Collects the metrics of ring waits for one scrape. */
 final class RingOrderMetrics {
     private static final int MAX_PAIRS = 1_000;
 
@@ -68,8 +68,8 @@ final class RingOrderMetrics {
     }
 
     /**
-     * The remaining messages for each pair of waiting and awaited queue. A later change's count includes those of the
-     * earlier ones.
+     * For each waiting queue and each queue that it waits for, the older messages that the latter must still settle. If
+     * several ring changes link the same pair, the largest count is used, because it includes the others.
      */
     private Map<Pair, Long> messages(VirtualHost vhost, List<ReportedWait> waits) {
         Map<Pair, Long> counts = new LinkedHashMap<>();

@@ -15,7 +15,9 @@ public final class Availability {
         /** Accepts clients again. Must not block. */
         void resume();
 
-        /** Hands this node's leadership to another node, if it has any. May block until that is done. */
+        /**
+         * Transfers the leadership of queues and of the catalog from this node to others. May block until that is done.
+         */
         void handOver();
     }
 

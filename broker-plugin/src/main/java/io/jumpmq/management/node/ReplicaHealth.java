@@ -67,7 +67,9 @@ public final class ReplicaHealth {
         return ids.map(this::name).sorted(Comparator.naturalOrder()).toList();
     }
 
-    /** How many replicas a queue asks for. The default size does not apply to a node outside a cluster. */
+    /**
+     * How many replicas a queue asks for. On a single node, that is 1 unless an argument or a policy sets a group size.
+     */
     public int requested(QueueRecord queue) {
         boolean isExplicit = queue.arguments().has("x-quorum-initial-group-size")
                 || queue.arguments().has("x-quorum-target-group-size")

@@ -23,7 +23,10 @@ public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMil
                         queue, figures, figures.oldestAgeMillis(node.clock().nowMillis())));
     }
 
-    /** The queues that pass a test, sorted by how long they have been stuck, longest first, and then by age. */
+    /**
+     * The queues that pass a test, starting with the one whose key has been stuck longest. Ties are ordered by queue
+     * id.
+     */
     public static Stream<StuckQueue> all(Node node, Collection<VirtualHost> vhosts, Predicate<StuckQueue> test) {
         return among(node, vhosts.stream().flatMap(VirtualHost::ordinaryQueues), test);
     }

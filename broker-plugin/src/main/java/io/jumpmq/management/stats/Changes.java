@@ -83,7 +83,7 @@ final class Changes {
         return rows[row * width];
     }
 
-    /** The value of one number at a time, which must not be before {@link #firstMillis}. */
+    /** The value that one of the numbers had at the given time, which must not be before {@link #firstMillis}. */
     long valueAt(long atMillis, int number) {
         return rows[lastRowAt(atMillis) * width + 1 + number];
     }

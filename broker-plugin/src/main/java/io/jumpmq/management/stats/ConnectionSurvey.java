@@ -44,7 +44,7 @@ final class ConnectionSurvey {
     }
 
     /**
-     * Runs a task after the loop has served its sockets again. A task that is merely submitted could run in the same
+     * Runs a task after the loop has next polled its sockets. A task that is merely submitted could run in the same
      * turn as the previous batch.
      */
     private static void runBehindSockets(Loop loop, Runnable task) {

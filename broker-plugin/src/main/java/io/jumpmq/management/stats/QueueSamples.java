@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rates and histories of the queues that run on this node. A sample visits only active queues. One thread samples,
- * and any thread may read.
+ * The rates and chart histories of the queues that run on this node. A sample visits only the queues that have been
+ * active since the last one. One thread samples, and any thread may read.
  */
 final class QueueSamples {
     private static final List<String> MESSAGES = List.of(
@@ -42,10 +42,10 @@ final class QueueSamples {
     private final Histories histories;
     private final Rates rates = new Rates();
 
-    /** Each queue's share, by its id in the store. */
+    /** Each queue's contribution, by the id under which the store keeps its messages. */
     private final Map<Long, Share> shares = new HashMap<>();
 
-    /** The sums of the shares, for the virtual hosts that have messages. */
+    /** The total ready and unacknowledged messages of each virtual host that has any. */
     private final Map<String, long[]> byVhost = new HashMap<>();
 
     QueueSamples(QueueRegistry queues, Histories histories) {
