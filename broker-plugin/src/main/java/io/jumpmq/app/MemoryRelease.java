@@ -31,8 +31,8 @@ final class MemoryRelease {
     static final int LOOKS_PER_PERIOD = 20;
 
     /**
-     * A period is a lull if it has at most one collection, or at most the highest number of collections in any period
-     * divided by this.
+     * A period is a lull if it has at most one collection, or at most the peak divided by this. The peak is the highest
+     * number of collections in a period since the heap last shrank.
      */
     private static final long LULL = 8;
 

@@ -306,7 +306,7 @@ class ClusterDisksIT {
     private static List<Path> consensusFiles(NodeProcess node) throws IOException {
         try (Stream<Path> files = Files.list(node.directory().resolve("consensus"))) {
             List<Path> all = files.sorted().toList();
-            // That file is unused until the next snapshot.
+            // Leaves out the second file, which is unused until the next snapshot.
             return all.stream().filter(file -> !file.equals(all.get(1))).toList();
         }
     }
@@ -317,7 +317,7 @@ class ClusterDisksIT {
             return;
         }
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            for (int at : new int[] {20, 532}) { // These offsets hit a log's header, or both slots of the other files.
+            for (int at : new int[] {20, 532}) { // These offsets hit the header of a log file, or both copies of the state in the other consensus files.
                 open.seek(at);
                 int there = open.read();
                 open.seek(at);

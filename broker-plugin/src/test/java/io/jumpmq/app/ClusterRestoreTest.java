@@ -51,7 +51,7 @@ class ClusterRestoreTest {
     }
 
     @Test
-    void everyQueueHasWhatWasConfirmedBeforeTheFirstCopy() throws Exception {
+    void everyRestoredQueueHasTheMessagesConfirmedBeforeTheFirstNodesBackup() throws Exception {
         for (int number = 1; number <= NODES; number++) {
             start("live", number);
         }
@@ -100,7 +100,7 @@ class ClusterRestoreTest {
                     .doesNotContain("after-the-copies"));
         }
         Channel client = channel(nodes.get(0));
-        rounds = -1; // One last round marks each queue's end, and shows that it accepts new messages.
+        rounds = -1; // Publishes one more message to each queue. It marks the queue's end, and shows that the queue accepts new messages.
         publishRound(client);
         for (String queue : queues) {
             List<Integer> numbers = new CopyOnWriteArrayList<>();

@@ -123,7 +123,7 @@ class ConfigCheckTest {
     }
 
     @Test
-    void strictAccessRulesAreReportedWithTheSettingsThatRelaxThem() throws Exception {
+    void settingsThatWouldRefuseClientsAreReportedWithTheSettingsThatRelaxThem() throws Exception {
         TestCertificate root = TestCertificate.authority(folder, "root");
         TestCertificate.bundle(
                 folder.resolve("cas.pem"),

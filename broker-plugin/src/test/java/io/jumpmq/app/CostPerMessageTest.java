@@ -245,7 +245,10 @@ class CostPerMessageTest {
         cost.requireAtMost(3_900, 5, 6.3, 600);
     }
 
-    /** Each message costs one flush, because the record of what was flushed is written with the next message. */
+    /**
+     * Each message costs one flush and not two, because the store writes its record of a completed flush together with
+     * the next message.
+     */
     @Test
     void singlePersistentMessagesStayWithinTheCostLimits() throws IOException {
         send(new Method.ConfirmSelect(false));

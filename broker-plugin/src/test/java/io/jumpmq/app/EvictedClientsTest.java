@@ -33,7 +33,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What real clients of both protocols see when their node is cut off for longer than {@code cluster.exclusive_queue_timeout}. */
+/**
+ * What real clients of both protocols see when their node is cut off for longer than {@code
+ * cluster.exclusive_queue_timeout}. The other nodes then <i>evict</i> it: they delete its exclusive and other temporary
+ * queues.
+ */
 @Tag("slow")
 class EvictedClientsTest {
 
@@ -108,7 +112,10 @@ class EvictedClientsTest {
         assertThat(run("ctl list_queues --silent name node")).isEqualTo("replies\tn1\n");
     }
 
-    /** The queue is on the evicted connection's node, so only the eviction returns its delivery. */
+    /**
+     * The queue is on the same node as its consumer, so the delivery is requeued only because the eviction closes the
+     * consumer's connection.
+     */
     @Test
     void anEvictionDoesNotCountAsAFailedDelivery() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();

@@ -117,7 +117,7 @@ class JoiningTest {
     }
 
     @Test
-    void theFirstOfAListJoinsTheClusterOfTheOthersUnlessItHasData() throws Exception {
+    void theFirstListedNodeJoinsAnExistingClusterUnlessItHasData() throws Exception {
         try (JumpMq alone = start("a", Map.of())) {
             assertThat(ask(alone, "PUT", QUEUE, "{\"durable\":true}")).startsWith("201");
         }
@@ -137,7 +137,7 @@ class JoiningTest {
     }
 
     @Test
-    void aRunningNodeGivesUpNeitherDataNorPeersByMistake() throws Exception {
+    void joinClusterIsRefusedForABadContactOrIfItWouldLoseDataOrLeavePeers() throws Exception {
         try (JumpMq other = founder("z");
                 JumpMq node = founder("a")) {
             String address = EmbeddedCluster.address(other);

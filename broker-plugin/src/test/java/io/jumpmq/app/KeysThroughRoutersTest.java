@@ -85,7 +85,7 @@ class KeysThroughRoutersTest extends RouterScenario {
     }
 
     @Test
-    void aRedriveContinuesAcrossAHandOverAndRepeatsNothing() throws Exception {
+    void aRedriveContinuesAcrossALeaderTransferAndRepeatsNothing() throws Exception {
         Channel channel = channel(node);
         channel.queueDeclare("work", true, false, false, null);
         channel.queueDeclare("dead", true, false, false, Map.of("x-queue-type", "quorum"));

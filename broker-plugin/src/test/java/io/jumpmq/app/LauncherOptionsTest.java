@@ -76,7 +76,7 @@ class LauncherOptionsTest {
     }
 
     @Test
-    void aCheckoutWritesNewClassArchivesForAnotherJavaAtTheSamePath() throws Exception {
+    void theLauncherInACheckoutWritesNewClassDataArchivesWhenJavaIsReplaced() throws Exception {
         Files.createDirectories(folder.resolve("broker-plugin/src"));
         Path target = Files.createDirectories(folder.resolve("broker-plugin/target"));
         Files.createFile(target.resolve("jumpmq.jar"));

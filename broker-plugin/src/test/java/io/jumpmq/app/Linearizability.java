@@ -9,8 +9,8 @@ import java.util.function.Function;
 
 /**
  * Checks whether a history has an order that fits real time and explains every response. It uses the search of Wing and
- * Gong ("Testing and verifying concurrent objects", 1993), with Lowe's cache of tried states. Decision 6 explains why
- * no library is used.
+ * Gong ("Testing and verifying concurrent objects", 1993), with Lowe's cache of tried states. The design decision on
+ * the catalog log, in docs/decisions, explains why no library is used.
  */
 final class Linearizability<S> {
     /** The response time of an operation with an unknown outcome, which may take effect at any later time, or never. */

@@ -193,7 +193,7 @@ class LoadCommandsTest {
 
     @Test
     @Tag("slow")
-    void theComparisonPrintsPlainRowsAndDeletesItsDurableQueue() throws Exception {
+    void demoComparePrintsPlainRowsAndDeletesItsDurableQueue() throws Exception {
         try (JumpMq own =
                 JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
             Result result = run("demo", "compare", "--uri", own.uri());
@@ -211,7 +211,7 @@ class LoadCommandsTest {
     }
 
     @Test
-    void theComparisonRefusesAMessageCount() {
+    void demoCompareRefusesTheMessagesOption() {
         Result result = run("demo", "compare", "--uri", broker.uri(), "--messages", "3000");
         assertThat(result.code()).isEqualTo(2);
         assertThat(result.err()).contains("'demo compare' does not take --messages");

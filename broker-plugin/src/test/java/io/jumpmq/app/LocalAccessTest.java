@@ -119,7 +119,7 @@ class LocalAccessTest {
     }
 
     @Test
-    void aWrongBaseAddressIsNotTakenForAMissingObject() {
+    void aWrongApiUriIsReportedAsSuchAndNotAsAMissingObject() {
         for (CommandLineRun run : List.of(
                 ctl("ping", uri + "/other"),
                 ctl("list_queues", uriOfOps),

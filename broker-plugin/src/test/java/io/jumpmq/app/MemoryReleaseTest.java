@@ -45,7 +45,7 @@ class MemoryReleaseTest {
 
     /** The heap was last shrunk while the backlog was there, and has not grown since. */
     @Test
-    void aBacklogsMemoryIsReleasedOnceAtTheFirstStandstill() {
+    void aDrainedBacklogsMemoryIsReleasedOnceAsSoonAsAllocationStops() {
         MemoryRelease release = settledAt(GROWN);
         release.settled(new Heap(0, GROWN, 0, GROWN, 32 * MIB));
         Heap drained = new Heap(1, GROWN, 0, GROWN, 0);
@@ -123,7 +123,7 @@ class MemoryReleaseTest {
     }
 
     @Test
-    void aLowRateOfCollectionsCountsAsALull() {
+    void aLowRateOfCollectionsCountsAsAQuietPeriod() {
         assertEquals(List.of(5), releases(GROWN, 100, 100, 10, 10, 10, 10));
         assertEquals(List.of(4), releases(GROWN, 3, 1, 1, 1, 1));
     }

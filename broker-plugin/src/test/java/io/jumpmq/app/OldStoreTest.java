@@ -195,7 +195,7 @@ class OldStoreTest {
 
     @Test
     @Tag("slow")
-    void migratingAMemberNamesTheQuorumQueuesThatWillGrow(@TempDir Path folder) throws Exception {
+    void migratingAClusterNodesDataNamesTheQuorumQueuesThatWillGainReplicas(@TempDir Path folder) throws Exception {
         unpack("0e52d9b-cluster-killed.zip", folder);
         StringBuilder said = new StringBuilder();
         for (String node : List.of("n1", "n2", "n3")) {
@@ -353,9 +353,9 @@ class OldStoreTest {
     }
 
     /**
-     * Normalizes a queue's messages for comparison. A quorum queue keeps order among its urgent messages (priority 5
-     * here) and among the others; the releases ignored priority. If it has grown to several replicas during the first
-     * start, the second one flags all its messages as redelivered.
+     * Normalizes the quorum queue's messages for comparison. This build delivers urgent messages (priority 5 here)
+     * first, whereas the earlier releases ignored priority, so they are sorted to the front. If the queue has gained
+     * replicas during the first start, the second start flags all its messages as redelivered.
      */
     private static JsonNode comparable(JsonNode messages, boolean isReplicated) {
         ObjectNode sorted = messages.deepCopy();

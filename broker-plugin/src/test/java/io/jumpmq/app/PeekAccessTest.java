@@ -37,7 +37,7 @@ class PeekAccessTest {
     }
 
     @Test
-    void delayedMessagesNeedReadPermissionOnAllOfTheirExchange() throws Exception {
+    void peekingAtDelayedMessagesNeedsReadPermissionOnTheirExchangeAndAllItsTopics() throws Exception {
         try (JumpMq broker = JumpMq.builder()
                 .host("127.0.0.1")
                 .port(0)

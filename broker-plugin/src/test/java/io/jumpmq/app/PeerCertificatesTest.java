@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which certificates the listeners and links accept. Clients trust only the root, and certfile lacks its issuer. */
+/**
+ * Which certificates the listeners and links accept. Clients trust only the root CA, and the broker's {@code certfile}
+ * lacks the intermediate CA that issued its certificate.
+ */
 class PeerCertificatesTest {
     private static final String AMQP = "ssl_options";
     private static final String MANAGEMENT = "management.ssl";

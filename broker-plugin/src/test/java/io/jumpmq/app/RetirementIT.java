@@ -53,7 +53,7 @@ class RetirementIT {
     /** The live heap after a full collection, in a line of the JVM's log. */
     private static final Pattern LIVE_HEAP = Pattern.compile("Pause Full.*->(\\d+)M\\(");
 
-    /** The bodies of a million messages take six times as much. */
+    /** The limit on the live heap. The bodies of a million messages take six times as much. */
     private static final int MAX_LIVE_MEGABYTES = 64;
 
     private static final Pattern CONTINUED = Pattern.compile("is retiring.*moving (\\d+) messages");

@@ -87,7 +87,10 @@ class RollingUpgradeIT {
         });
     }
 
-    /** Declares a ring with a queue for each node and the router to consume, each led by another node. */
+    /**
+     * Declares a ring with one queue for each node and one for the router. Each queue is led by a node other than the
+     * one through which it is consumed.
+     */
     private static List<String> declareRing(String ring, String type, List<NodeProcess> nodes) throws Exception {
         List<String> queues =
                 IntStream.rangeClosed(0, nodes.size()).mapToObj(i -> ring + i).toList();

@@ -111,7 +111,10 @@ abstract class RouterScenario {
                         .toArray(String[]::new));
     }
 
-    /** Stops the router's catalog loop, and with it gossip and the uplink. Its clients and queue lanes go on. */
+    /**
+     * Blocks the router's catalog loop, so that the router receives no catalog changes, by gossip or from a node. It
+     * still serves its clients and forwards their messages.
+     */
     void freezeCatalog() {
         CompletableFuture<Void> frozen = new CompletableFuture<>();
         router.running()
@@ -136,7 +139,7 @@ abstract class RouterScenario {
             channel.queueDeclare(name + i, true, false, false, Map.of("x-queue-type", queueType));
             channel.queueBind(name + i, name, "1");
         }
-        channel(router).exchangeDeclare(name, "x-consistent-hash", true); // Updates the router's catalog.
+        channel(router).exchangeDeclare(name, "x-consistent-hash", true); // The reply to this declaration brings the router's copy of the catalog up to date.
     }
 
     static List<GetResponse> drain(Channel channel, String queue) throws IOException {

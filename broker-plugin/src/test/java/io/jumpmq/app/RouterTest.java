@@ -57,7 +57,7 @@ class RouterTest extends RouterScenario {
         Channel direct = channel(node);
         for (int i = 0; i < 2_000; i++) {
             channel.basicPublish("counted", "hot", null, new byte[1]);
-            if (i % 200 == 0) { // Makes router and node check the routes of the messages in flight.
+            if (i % 200 == 0) { // A new binding makes the router and the node check again how the messages in flight are routed.
                 direct.queueBind("counted0", "amq.direct", "counted" + i);
             }
         }
@@ -183,7 +183,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void aRouterThatIsCutOffBlocksFailsItsCheckAndRecovers() throws Exception {
+    void aRouterThatIsCutOffBlocksPublishersFailsItsHealthCheckAndRecovers() throws Exception {
         CapturedLog log = new CapturedLog("jumpmq.cluster");
         Channel channel = channel(router);
         channel.queueDeclare("blocked", true, false, false, null);
@@ -214,7 +214,7 @@ class RouterTest extends RouterScenario {
     }
 
     @Test
-    void aNodesAlarmBlocksItsPublishersAndFailsTheRoutersCheck() throws Exception {
+    void aNodesAlarmBlocksItsPublishersAndFailsTheRoutersHealthCheck() throws Exception {
         channel(node).queueDeclare("alarmed", true, false, false, null);
         Channel channel = channel(router);
         channel.queueDeclare("alarmed", true, false, false, null);
@@ -311,7 +311,7 @@ class RouterTest extends RouterScenario {
 
     @Test
     @Order(Order.DEFAULT + 1) // Last, since the node stays down.
-    void whenItsUplinkNodeStopsARouterClosesOnlyTheOwnersOfExclusiveQueues() throws Exception {
+    void whenTheNodeThatItFollowsStopsARouterClosesOnlyConnectionsWithExclusiveQueues() throws Exception {
         Channel owner = channel(router);
         String exclusive = owner.queueDeclare().getQueue();
         Channel publisher = channel(router);

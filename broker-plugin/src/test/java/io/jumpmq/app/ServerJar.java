@@ -18,7 +18,10 @@ public final class ServerJar {
     private static final Path JAR = Path.of("target", "jumpmq.jar").toAbsolutePath();
     private static final Path ARCHIVE = JAR.resolveSibling("test-servers.jsa");
 
-    /** Names the jar and the Java that the archive fits. Its lock lets one test process make the archive for all. */
+    /**
+     * A file that records which jar and which Java the archive was made for. It is locked while one test process makes
+     * the archive for all.
+     */
     private static final Path STAMP = JAR.resolveSibling("test-servers.stamp");
 
     /** The Java option for the archive; empty until the first server starts. */

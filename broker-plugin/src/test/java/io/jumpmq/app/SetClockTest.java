@@ -81,7 +81,8 @@ class SetClockTest {
                 pass(59_000);
                 assertThat(isThere(channel)).isTrue();
                 pass(1_000);
-                // A loop reads the time once per turn, and its last turn may still run.
+                // An event loop reads the clock once per turn, so a turn that is still running may not have seen the
+                // new time.
                 await().until(() -> !isThere(channel));
             }
         }

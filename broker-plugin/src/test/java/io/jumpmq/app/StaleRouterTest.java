@@ -45,7 +45,7 @@ class StaleRouterTest extends RouterScenario {
     /** A channel to the router, which has all changes so far and gets no later one. */
     private Channel staleChannel() throws Exception {
         Channel channel = channel(router);
-        channel.exchangeDeclare("latest", "fanout"); // The reply updates the router's catalog.
+        channel.exchangeDeclare("latest", "fanout"); // The reply to this declaration brings the router's copy of the catalog up to date.
         freezeCatalog();
         return channel;
     }
@@ -53,7 +53,7 @@ class StaleRouterTest extends RouterScenario {
     /** Publishes while the router's catalog is stale, then lets the router catch up, and waits for the confirm. */
     private void publish(Channel stale, String exchange, String key) throws Exception {
         stale.basicPublish(exchange, key, RED, new byte[1]);
-        stale.basicQos(0); // The router has routed the message.
+        stale.basicQos(0); // A round trip, which ensures that the router has routed the message.
         thaw.complete(null);
         stale.waitForConfirmsOrDie();
     }
@@ -145,7 +145,7 @@ class StaleRouterTest extends RouterScenario {
     }
 
     @Test
-    void aMessageWithoutAQueueIsReturnedBeforeItsConfirm() throws Exception {
+    void anUnroutableMessageIsReturnedBeforeItsConfirm() throws Exception {
         Channel channel = channel(router);
         CompletableFuture<Return> returned = new CompletableFuture<>();
         channel.addReturnListener(returned::complete);
@@ -217,7 +217,8 @@ class StaleRouterTest extends RouterScenario {
 
         for (int i = 0; i < 400; i++) {
             if (i == 200) {
-                // This message follows the refused ones on their lane, and waits neither for them nor for the catalog.
+                // The node has refused the earlier messages, which were routed by the stale ring. This message follows
+                // them on the same lane, and must wait neither for them nor for the catalog.
                 Channel other = channel.getConnection().createChannel();
                 other.confirmSelect();
                 other.basicPublish("", type + "-other", MessageProperties.PERSISTENT_BASIC, new byte[1]);

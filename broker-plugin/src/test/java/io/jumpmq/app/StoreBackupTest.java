@@ -92,7 +92,7 @@ class StoreBackupTest {
     }
 
     @Test
-    void onlyAnAdministratorReadsABackupAndOnlyWithinItsFiles() throws Exception {
+    void onlyAdministratorsMayReadABackupAndReadsOutsideItsFilesAreRefused() throws Exception {
         try (JumpMq broker = start("data")) {
             ask(broker, "guest", "PUT", "users/watcher", "{\"password\":\"watcher\",\"tags\":\"monitoring\"}");
             assertThat(ask(broker, "watcher", "POST", "backups", "")).startsWith("401");

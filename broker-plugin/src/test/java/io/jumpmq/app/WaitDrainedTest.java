@@ -118,7 +118,7 @@ class WaitDrainedTest {
     }
 
     @Test
-    void aDeletedQueueIsDrainedAndItsMarkDoesNotApplyToItsSuccessor() throws Exception {
+    void aDeletedQueueCountsAsDrainedButANewQueueWithItsNameDoesNot() throws Exception {
         Api api = Api.of(BROKER);
         publish(3);
         replaceOld();
@@ -145,7 +145,7 @@ class WaitDrainedTest {
     }
 
     @Test
-    void whatCannotBeWaitedForIsRefusedBeforeTheRingChanges() throws Exception {
+    void waitDrainedIsRefusedBeforeTheRingChangesIfTheDrainCannotBeTracked() throws Exception {
         channel.exchangeBind("amq.fanout", "x", "1");
 
         CommandLineRun toExchange = setAndCheck(BROKER, "x", "new=1");
@@ -163,7 +163,7 @@ class WaitDrainedTest {
     }
 
     @Test
-    void malformedMarksAreRefused() {
+    void malformedDrainStatusRequestsAreRefused() {
         Api api = Api.of(BROKER);
         for (String body : new String[] {"{}", "{\"queues\": [{\"name\": \"old\"}]}", "{\"queues\": 1}"}) {
             api.post("rings/%2F/x/drained", body).expect(400);

@@ -193,7 +193,7 @@ class ApiFuzzTest {
             try {
                 answer = api.send(method, path, body);
             } catch (IllegalArgumentException e) {
-                continue; // The client refuses to send such a URL; the next test sends some.
+                continue; // The HTTP client refuses to send such a URL; brokenRequestsAreAnsweredOrCutOff covers those.
             }
             assertThat(answer.status()).as(what).isBetween(200, 499);
             if (answer.status() >= 400 && !answer.text().isEmpty()) {

@@ -111,9 +111,9 @@ class ClusterOperationsTest {
         channels.get(node).waitForConfirmsOrDie(PATIENCE.toMillis());
     }
 
-    /** A disk alarm on the target keeps the move from ending. */
+    /** A disk alarm on the target node keeps the queue's move from finishing, so that it can be observed. */
     @Test
-    void aMoveShowsItsProgressKeepsItsSourceFromLeavingAndCanBeCancelled() throws Exception {
+    void aQueueMoveShowsItsProgressKeepsItsSourceNodeInTheClusterAndCanBeCancelled() throws Exception {
         channels.get(0).queueDeclare("stuck", true, false, false, Map.of());
         channels.get(0).exchangeDeclare("drained", "x-consistent-hash");
         publishConfirmed(0, "stuck");
@@ -142,7 +142,7 @@ class ClusterOperationsTest {
         channels.get(0).exchangeDelete("drained");
     }
 
-    /** Keys and hashes are fixed, so the p-value is, too. */
+    /** The keys and their hashes are fixed, so the p-value of the uniformity test is the same in every run. */
     @Test
     void aRingOf48QueuesIsFilledThroughAllNodesAsLocatePredicts() throws Exception {
         channels.get(0).exchangeDeclare("orders", "x-consistent-hash");
@@ -222,7 +222,7 @@ class ClusterOperationsTest {
     }
 
     @Test
-    void aDrainedNodeHasNoClientsAndDoesNotLeadButServesItsQueues() throws Exception {
+    void aDrainedNodeRefusesClientsAndGivesUpLeadingTheCatalogButServesItsClassicQueues() throws Exception {
         int drained = await().until(() -> roles(0).indexOf("leader"), leader -> leader >= 0);
         int other = (drained + 1) % 3;
         assertThat(ctl(drained, "await_online_quorum_plus_one").code()).isZero();

@@ -106,7 +106,7 @@ class DeduplicationApiTest {
         channel.queueDeclare("q", true, false, false, null);
         for (int i = 0;
                 i < 300;
-                i++) { // If the queue started too early, it would run while these changes are replayed.
+                i++) { // These declarations lengthen the replay between the two policies, so that a queue that started too early would apply the first one.
             channel.queueDeclareNoWait("other" + i, true, false, false, null);
         }
         channel.queueDeclarePassive("other299");
@@ -162,7 +162,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void aDuplicateIsAcceptedUntilTheOriginalsAcknowledgementIsCommitted() throws Exception {
+    void aDuplicateIsEnqueuedWhileTheOriginalsAcknowledgementIsUncommittedAndDroppedAfterwards() throws Exception {
         channel.queueDeclare("q", true, false, false, Map.of("x-deduplication-window", 3_600_000));
         publish("q", 1);
         Channel consumer = connection.createChannel();
@@ -219,7 +219,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void anInvalidWindowIsRefusedAndUsersOfTheRabbitMqPluginsArgumentAreToldJumpMqsArgument() throws Exception {
+    void anInvalidWindowIsRefusedAndDeduplicationArgumentsWithoutEffectGetAHint() throws Exception {
         for (Object window : List.of(0, -1, "soon", 1.5, true, Long.MAX_VALUE)) {
             Map<String, Object> arguments = Map.of("x-deduplication-window", window);
             assertThatThrownBy(() -> connection.createChannel().queueDeclare("q", true, false, false, arguments))

@@ -119,7 +119,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void theApiTheCommandAndTheGaugeReportTheSameVerdict() throws Exception {
+    void theApiTheCommandAndTheGaugeAgreeOnHowManyConsumersAreNeeded() throws Exception {
         assertThat(members().at("/verdict/kind").asText()).isEqualTo("keeps_up");
         assertThat(metric("needed_consumers")).isZero();
         scene.publish(1, KEYS);
@@ -171,7 +171,7 @@ class ElasticApiTest {
     }
 
     @Test
-    void standbysAreListedWithTheirMember() throws Exception {
+    void standbyConsumersAreListedWithTheirMember() throws Exception {
         scene.join("a", 1);
         assertThat(run(0, "members QUEUE").out()).doesNotContain("standby");
         scene.join("a", 1);

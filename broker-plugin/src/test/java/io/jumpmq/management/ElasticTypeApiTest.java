@@ -67,7 +67,7 @@ class ElasticTypeApiTest {
     }
 
     @Test
-    void theTwentiethNackDeadLettersAMessageAndItsKeyContinues() throws Exception {
+    void theTwentiethNackDeadLettersAMessageAndTheNextOneOfItsKeyIsDelivered() throws Exception {
         Channel channel = connection.createChannel();
         String dead = channel.queueDeclare().getQueue();
         channel.queueDeclare(name, true, false, false, Map.of("x-queue-type", "elastic"));

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Previews of a change that gives a new queue 5 % of the keys, among them one with half of the messages. */
+/**
+ * A ring preview reports the share of messages that would move, besides the share of keys. The change here gives a new
+ * queue 5 % of the keys, one of which has half of the messages.
+ */
 class MessageSharePreviewTest {
     private static final JumpMq BROKER =
             JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
@@ -100,7 +103,7 @@ class MessageSharePreviewTest {
         assertHotKeyMoves(api.get("rings/%2F/x/history/2/revert").json(), "new", "old");
         assertHotKeyMoves(api.post("rings/%2F/x/history/2/revert", "").json(), "new", "old");
 
-        // A script that passed without --yes keeps working, whatever the traffic is.
+        // Hot keys alone do not make --yes necessary, so that existing scripts keep working whatever the traffic is.
         assertThat(CommandLineRun.of(words("set x new=1")).code()).isZero();
         assertThat(CommandLineRun.of(words("set x new=0")).out()).contains("hot key mmm", "from new to old");
     }

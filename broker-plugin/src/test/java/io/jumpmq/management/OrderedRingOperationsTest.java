@@ -122,7 +122,7 @@ class OrderedRingOperationsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void ifEmptyCountsDeliveriesThatTheDeletionWouldReorder(boolean isUnbound) throws Exception {
+    void deleteIfEmptyRefusesAnOrderedRingsQueueWithUnacknowledgedDeliveries(boolean isUnbound) throws Exception {
         long tag = channel.basicGet("old", false).getEnvelope().getDeliveryTag();
         channel.queuePurge("old");
         if (isUnbound) {
@@ -148,20 +148,20 @@ class OrderedRingOperationsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"old=0 new=1", "old=1 new=1"})
-    void deletingAQueueWithDeliveriesShowsAsLostOrder(String weights) throws Exception {
+    void deletingAQueueWithUnacknowledgedDeliveriesIsReportedAsLostKeyOrder(String weights) throws Exception {
         channel.basicGet("old", false);
         ring("set x " + weights + " --yes");
 
         channel.queueDelete("old");
 
-        // A queue that is still on the ring loses keys once more by its deletion.
+        // If the queue is still on the ring, its deletion is a second ring change, which loses key order too.
         await().untilAsserted(() ->
                 assertThat(lostOrder()).containsOnly("old deleted").hasSize(weights.startsWith("old=0") ? 1 : 2));
         assertThat(ring("show x").out()).contains("old was deleted with unacknowledged deliveries");
     }
 
     @Test
-    void movingMessagesDuringAWaitShowsAsLostOrder() throws Exception {
+    void movingMessagesDuringARingWaitIsReportedAsLostKeyOrder() throws Exception {
         api.post("queues/%2F/old/move", "{\"exchange\": \"x\", \"count\": 1}").expect(200);
         ring("set x old=0 third=1 --yes");
         ring("set x third=0 new=1 --yes");
@@ -174,7 +174,7 @@ class OrderedRingOperationsTest {
     }
 
     @Test
-    void ifEmptyIgnoresDeliveriesOfOtherQueues() throws Exception {
+    void deleteIfEmptyIgnoresUnacknowledgedDeliveriesOfAQueueOnAnUnorderedRing() throws Exception {
         channel.exchangeDeclare("plain", "x-consistent-hash");
         channel.queueBind("third", "plain", "1");
         channel.basicPublish("plain", "key", null, null);

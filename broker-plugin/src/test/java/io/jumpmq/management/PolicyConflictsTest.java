@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A policy that displaces another, or is displaced, is reported by the command, the API, the log and an import. */
+/**
+ * Only one of two policies that match an object applies, and so displaces the other. The command, the API, the log and
+ * an import report that.
+ */
 class PolicyConflictsTest {
     private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("jumpmq.server");
     private static final String LENGTH = "{\"max-length\": 5}";
@@ -85,7 +88,7 @@ class PolicyConflictsTest {
     }
 
     @Test
-    void aPolicyThatIsDisplacedIsReportedBeforeAnythingMatchesTheCommonPattern() {
+    void policiesWithTheSamePatternConflictEvenBeforeAnyQueueMatches() {
         ctl("set_policy", "old", "^orders$", LENGTH, "--priority", "1");
         assertThat(ctl("set_policy", "new", "^orders$", TTL)).contains("'old' displaces 'new'", "higher priority");
     }

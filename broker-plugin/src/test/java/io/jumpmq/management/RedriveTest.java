@@ -167,7 +167,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void theRingOfAnotherSubscriberGetsNoCopy() throws Exception {
+    void aDeadLetterIsNotRedrivenToAnUnrelatedRingOnTheSameFanoutExchange() throws Exception {
         channel.exchangeDeclare("events", "fanout");
         ring("others", "other");
         channel.exchangeBind("others", "events", "");
@@ -203,7 +203,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void forAnElasticOriginTheKeyIsTheValueThatItHashes() throws Exception {
+    void deadLettersOfAnElasticQueueAreSelectedByItsHashHeader() throws Exception {
         declare("work", Map.of("x-elastic", true, "x-hash-header", "customer"));
         publish("", "work", Map.of("customer", "text"), "t1");
         publish("", "work", Map.of("customer", new byte[] {-1, 0}), "b1", "b2");
@@ -257,7 +257,7 @@ class RedriveTest extends KeyScenario {
     }
 
     @Test
-    void aQueueThatOnlyDelayedRetriesIsNotTheOrigin() throws Exception {
+    void aRetryQueueInWhichTheMessageOnlyExpiredIsNotItsOrigin() throws Exception {
         declare("work", Map.of());
         List<?> deaths =
                 List.of(death("dead", "rejected", "d"), death("wait", "expired", "w"), death("work", "rejected", "k"));

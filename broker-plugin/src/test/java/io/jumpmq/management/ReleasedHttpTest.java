@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReleasedHttpTest {
-    /** The order of the tests that change what the others read. */
+    /** The {@code @Order} value of tests that must run last, because they change what the others read. */
     private static final int LAST = Integer.MAX_VALUE;
 
     private static final List<Connection> CONNECTIONS = new ArrayList<>();

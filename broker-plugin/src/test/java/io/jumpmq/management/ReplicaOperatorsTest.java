@@ -352,7 +352,10 @@ class ReplicaOperatorsTest {
         }
     }
 
-    /** Queue 'three' was led by n3, 'two' is on n1 and n3, and 'one' only on n3. The first has half of the ring. */
+    /**
+     * Node n3 is down. It led the queue 'three', which has half of the ring's keys. The queue 'two' has replicas on n1
+     * and n3, and 'one' only on n3.
+     */
     @Nested
     @Order(2)
     @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

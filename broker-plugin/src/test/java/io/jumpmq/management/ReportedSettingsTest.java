@@ -40,8 +40,8 @@ class ReportedSettingsTest {
     }
 
     /**
-     * Version 3 omits the field instead of showing "unlimited". NServiceBus replaces every limit that it sees, even
-     * that one, and refuses to do so on version 3.
+     * When the broker reports RabbitMQ version 3, it omits the field instead of showing "unlimited". NServiceBus tries
+     * to override any delivery limit that it sees, even "unlimited", and fails if the broker has version 3.
      */
     @ParameterizedTest
     @CsvSource({"3.10.8, -1, ''", "3.10.8, 20, 20", "4.2.0, -1, unlimited"})

@@ -288,7 +288,7 @@ class RingApiTest {
     }
 
     @Test
-    void messagesOfAnEmptyRingAreCounted() throws Exception {
+    void messagesPublishedToAnEmptyRingAreCountedAsUnroutable() throws Exception {
         try (Connection connection = connect()) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class RingCountsTest {
     @Test
-    void aRingCountsAMessageOnceDespiteCopiesAndASecondRoutingAtCommit() throws Exception {
+    void aRingCountsAMessageOnceEvenWithCcKeysAndWhenACommitRoutesItAgain() throws Exception {
         try (JumpMq broker =
                 JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
             ConnectionFactory factory = new ConnectionFactory();

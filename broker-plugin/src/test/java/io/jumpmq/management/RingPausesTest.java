@@ -66,7 +66,7 @@ class RingPausesTest {
     }
 
     @Test
-    void everyRequestThatWouldMoveTheKeyNeedsConsent() {
+    void everyRequestThatWouldMoveThePausedKeyNeedsConsent() {
         assertThat(List.of(
                         api.put("rings/%2F/x/weights", MOVE),
                         api.post("rings/%2F/x/history/1/revert", ""),
@@ -95,7 +95,7 @@ class RingPausesTest {
     }
 
     @Test
-    void theRingShowsThePauseThatABindLeftBehindUntilItEnds() throws Exception {
+    void ringShowWarnsOfAPausedKeyThatABindMovedToAnotherQueueUntilItIsResumed() throws Exception {
         assertThat(ring("show x").out()).doesNotContain("paused");
 
         channel.queueBind("new", "x", "10000");
@@ -117,7 +117,7 @@ class RingPausesTest {
     }
 
     @Test
-    void theCommandFindsAKeyWithoutAHashBehindAnExchange() throws Exception {
+    void ringSetWarnsThatAPausedKeyMayMoveIfAnOuterRingHashesAnotherField() throws Exception {
         channel.exchangeDeclare("outer", "x-consistent-hash", false, false, Map.of("hash-header", "tenant"));
         channel.exchangeBind("x", "outer", "1");
 

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Previews, the load verdict, and {@code ring list} and {@code ring revert}. The ring {@code x} has the queues a and b. */
+/**
+ * Previews of ring changes, the report on whether a ring's load is even, and {@code ring list} and {@code ring revert}.
+ * The ring {@code x} has the queues a and b.
+ */
 class RingPreviewsTest {
     private final JumpMq broker =
             JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
@@ -139,7 +142,7 @@ class RingPreviewsTest {
     }
 
     @Test
-    void theLoadIsNotReportedAsEvenAfterTooFewMessagesOrBecauseTheRingChanged() throws Exception {
+    void theLoadReportNeedsEnoughMessagesAndStaysUnevenAfterARingChange() throws Exception {
         publish(5, i -> "hot");
         assertThat(api.get("rings/%2F/x").json().at("/load/verdict").asText()).isEqualTo("too few messages");
 

@@ -100,7 +100,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void aPreviewWithMillionsOfFlowsIsRefused() {
+    void aPreviewThatMovesKeysBetweenMillionsOfQueuePairsIsRefused() {
         admin.put("rings/%2f/wide/weights", weights(0, QUEUES / 2, 1)).expect(200);
         Api.Answer refused = nobody.post("rings/%2f/wide/preview", weights(QUEUES / 2, QUEUES, 1));
         assertThat(refused.expect(413).text()).contains("bytes of memory");
@@ -108,7 +108,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void theNumberOfDrainMarksInARequestIsLimited() {
+    void theNumberOfQueuesInADrainStatusRequestIsLimited() {
         IntFunction<String> mark = i -> "{\"name\":\"gone" + i + "\",\"position\":1}";
         Api.Answer refused = nobody.post(RING + "/drained", "{\"queues\":[" + list(0, 20_000, mark) + "]}");
         assertThat(refused.expect(400).text()).contains("at most 15000 marks");

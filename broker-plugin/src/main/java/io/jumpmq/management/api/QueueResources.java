@@ -216,8 +216,8 @@ final class QueueResources {
             throw HttpError.badRequest("truncate must be a number of bytes, not " + truncate);
         }
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
-        // In a queue that parks failing keys, a requeue over HTTP must not count as a failed delivery. In other queues
-        // it counts, as in RabbitMQ.
+        // In an elastic queue, or one with delayed retries, a requeue over HTTP does not count as a failed delivery. In
+        // other queues it counts, as in RabbitMQ.
         Settlement settlement =
                 asked == Settlement.REQUEUE && queue.settings().isolatesFailures() ? Settlement.RELEASE : asked;
         CompletableFuture<OperatorChannel.Held> fetching = channel.hold(

@@ -84,7 +84,7 @@ class ClusterSettingsTest {
                 .isNotNull();
     }
 
-    /** A node name without a host part cannot be resolved. */
+    /** The node name "n1" has no host part, and is not itself a host name that resolves. */
     @Test
     void aNodeAnnouncesAHostNameThatResolves() {
         ClusterSettings named =
@@ -171,7 +171,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    void answersWaitForPropagationUnlessAwaitIsExplicitlySelf() {
+    void clusterAwaitSelfTurnsOffThePropagationTimeoutUnlessThatIsSetExplicitly() {
         assertThat(cluster().timeouts()).isEqualTo(ClusterTimeouts.DEFAULT);
         assertThat(cluster("cluster.await = self").timeouts().propagationMillis())
                 .isZero();

@@ -132,7 +132,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void anUnnamedNodeTakesItsNameFromItsHostsEntryInTheNodeList() {
+    void anUnnamedNodeTakesTheListedNodeNameThatMatchesItsHost() {
         String[] list = {LISTED + "0 = rabbit@control1", LISTED + "1 = rabbit@control2.example:25673"};
         assertThat(NodeName.listed(settings(list), "control1.example")).contains("rabbit@control1");
         assertThat(NodeName.listed(settings(list), "control2")).contains("rabbit@control2.example");

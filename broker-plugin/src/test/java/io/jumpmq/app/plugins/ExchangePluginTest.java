@@ -96,7 +96,8 @@ class ExchangePluginTest {
     }
 
     /**
-     * Declares an exchange whose state its bindings alone do not determine: the last binding has replaced the first.
+     * Declares an exchange whose state cannot be rebuilt from its bindings alone: the first binding was removed, and
+     * the last one has taken its place in the routing order.
      */
     private void declare() throws Exception {
         channel.exchangeDeclare("sharded", "x-modulus-crc", true, false, Map.of("alternate-exchange", "rest"));

@@ -213,7 +213,7 @@ class PluginsTest {
     }
 
     @Test
-    void anEmptyVolumeDoesNotStopTheStart() throws IOException {
+    void anEmptyWorldWritablePluginsDirectoryDoesNotStopTheStart() throws IOException {
         List<String> builtIn = types();
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
         assertThat(types()).isEqualTo(builtIn);

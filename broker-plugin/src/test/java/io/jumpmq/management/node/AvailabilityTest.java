@@ -8,7 +8,7 @@ class AvailabilityTest {
     private final Availability availability = new Availability();
 
     @Test
-    void aQuorumThatReturnsDoesNotReviveADrainedNode() {
+    void aDrainedNodeStaysDrainedWhenItRegainsAQuorum() {
         availability.drain();
         availability.pauseInMinority(true);
         availability.pauseInMinority(false);

@@ -91,7 +91,7 @@ class IdleQueuesTest {
     }
 
     @Test
-    void anIdleQueueIsReviewedOnlyWhileItHasUnacknowledgedDeliveries() {
+    void periodicChecksVisitAnIdleQueueOnlyWhileItHasUnacknowledgedDeliveries() {
         publishTo("q1");
         QueueRecord holding = publishTo("q2");
         loop.run(() -> holding.port().get(loop, false, reply -> {}));
