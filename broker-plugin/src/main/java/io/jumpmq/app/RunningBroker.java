@@ -229,7 +229,8 @@ final class RunningBroker implements AutoCloseable {
         awaitQueues(node.broker().queues().stopForwarding(), "dead letters or delayed messages may arrive twice");
         if (cluster != null) {
             awaitQueues(node.broker().queues().stopConfirming(), "other nodes may send some messages again");
-            loops.settle(STOP_HOPS, STOP_MILLIS); // Lets the last publisher confirms reach the links to other nodes before those close.
+            // Lets the last publisher confirms reach the links to other nodes before those close.
+            loops.settle(STOP_HOPS, STOP_MILLIS);
             stop("the cluster links", cluster::close);
         }
         Map<Long, Long> seen = store == null ? Map.of() : seen();

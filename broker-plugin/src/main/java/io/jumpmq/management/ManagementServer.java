@@ -184,7 +184,8 @@ public final class ManagementServer implements AutoCloseable {
                                 ? "this node has left its cluster: run 'jumpmq cluster join HOST:PORT --discard' to join as a new node"
                                 : "the broker is stopped: 'jumpmq ctl start_app' starts it")));
         try {
-            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS); // Waits until a statistics sample that is in progress has finished.
+            // Waits until a statistics sample that is in progress has finished.
+            sampler.submit(() -> {}).get(SAMPLE_PATIENCE_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             LOG.warn("Timed out waiting for the last statistics sample: {}", e.toString());
         } catch (InterruptedException e) {

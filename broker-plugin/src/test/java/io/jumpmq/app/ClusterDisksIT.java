@@ -317,7 +317,8 @@ class ClusterDisksIT {
             return;
         }
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            for (int at : new int[] {20, 532}) { // These offsets hit the header of a log file, or both copies of the state in the other consensus files.
+            // These offsets hit the header of a log file, or both copies of the state in the other consensus files.
+            for (int at : new int[] {20, 532}) {
                 open.seek(at);
                 int there = open.read();
                 open.seek(at);

@@ -100,7 +100,9 @@ class ClusterRestoreTest {
                     .doesNotContain("after-the-copies"));
         }
         Channel client = channel(nodes.get(0));
-        rounds = -1; // Publishes one more message to each queue. It marks the queue's end, and shows that the queue accepts new messages.
+        // Publishes one more message to each queue. It marks the queue's end, and shows that the queue accepts new
+        // messages.
+        rounds = -1;
         publishRound(client);
         for (String queue : queues) {
             List<Integer> numbers = new CopyOnWriteArrayList<>();

@@ -95,7 +95,8 @@ class ElasticRouterTest extends RouterScenario {
 
     private Channel join(JumpMq at, String queue, Map<String, Object> arguments) throws Exception {
         Channel channel = channel(at);
-        channel.queueDeclare(queue, true, false, false, arguments); // The reply to this declaration also brings a router's copy of the catalog up to date.
+        // The reply to this declaration also brings a router's copy of the catalog up to date.
+        channel.queueDeclare(queue, true, false, false, arguments);
         channel.basicConsume(
                 queue,
                 false,

@@ -160,7 +160,8 @@ class PartitionIT {
         long cut = System.nanoTime();
         NodeProcess.await(
                 "it notices", () -> !alone.get("cluster").path("quorum").asBoolean(true));
-        long refusedMillis = refuse(alone); // Wait until the node knows that it has no quorum: before that, the others could still re-elect it.
+        // Wait until the node knows that it has no quorum: before that, the others could still re-elect it.
+        long refusedMillis = refuse(alone);
         System.out.printf("Alone for %,d ms; a change is refused after %,d ms%n", millisSince(cut), refusedMillis);
         NodeProcess.await(
                 "the others go on",

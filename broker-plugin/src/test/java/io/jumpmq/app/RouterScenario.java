@@ -139,7 +139,8 @@ abstract class RouterScenario {
             channel.queueDeclare(name + i, true, false, false, Map.of("x-queue-type", queueType));
             channel.queueBind(name + i, name, "1");
         }
-        channel(router).exchangeDeclare(name, "x-consistent-hash", true); // The reply to this declaration brings the router's copy of the catalog up to date.
+        // The reply to this declaration brings the router's copy of the catalog up to date.
+        channel(router).exchangeDeclare(name, "x-consistent-hash", true);
     }
 
     static List<GetResponse> drain(Channel channel, String queue) throws IOException {

@@ -57,7 +57,8 @@ class RouterTest extends RouterScenario {
         Channel direct = channel(node);
         for (int i = 0; i < 2_000; i++) {
             channel.basicPublish("counted", "hot", null, new byte[1]);
-            if (i % 200 == 0) { // A new binding makes the router and the node check again how the messages in flight are routed.
+            // A new binding makes the router and the node check again how the messages in flight are routed.
+            if (i % 200 == 0) {
                 direct.queueBind("counted0", "amq.direct", "counted" + i);
             }
         }

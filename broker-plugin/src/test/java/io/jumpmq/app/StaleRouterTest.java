@@ -45,7 +45,8 @@ class StaleRouterTest extends RouterScenario {
     /** A channel to the router, which has all changes so far and gets no later one. */
     private Channel staleChannel() throws Exception {
         Channel channel = channel(router);
-        channel.exchangeDeclare("latest", "fanout"); // The reply to this declaration brings the router's copy of the catalog up to date.
+        // The reply to this declaration brings the router's copy of the catalog up to date.
+        channel.exchangeDeclare("latest", "fanout");
         freezeCatalog();
         return channel;
     }

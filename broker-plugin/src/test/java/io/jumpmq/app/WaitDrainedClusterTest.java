@@ -55,7 +55,8 @@ class WaitDrainedClusterTest {
         Channel direct = channel(asked);
         direct.queueDeclare("new", true, false, false, null);
         Channel viaRouter = channel(router);
-        viaRouter.exchangeDeclare("x", "x-consistent-hash", true); // The reply to this declaration brings the router's copy of the catalog up to date.
+        // The reply to this declaration brings the router's copy of the catalog up to date.
+        viaRouter.exchangeDeclare("x", "x-consistent-hash", true);
         publish(viaRouter, 3);
         publish(direct, 2);
 

@@ -104,9 +104,9 @@ class DeduplicationApiTest {
     void aRestartAppliesOnlyTheCurrentPolicyAndNotReplacedOnesInTheJournal() throws Exception {
         setPolicy("{\"max-length\": 1, \"message-ttl\": 0}");
         channel.queueDeclare("q", true, false, false, null);
-        for (int i = 0;
-                i < 300;
-                i++) { // These declarations lengthen the replay between the two policies, so that a queue that started too early would apply the first one.
+        // These declarations lengthen the replay between the two policies, so that a queue that started too early would
+        // apply the first one.
+        for (int i = 0; i < 300; i++) {
             channel.queueDeclareNoWait("other" + i, true, false, false, null);
         }
         channel.queueDeclarePassive("other299");

@@ -165,7 +165,7 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "missing", "amq.direct"})
-    void skippingARedeliveredMessageWithoutADeadLetterTargetNeedsConfirmation(String deadLetterExchange) throws Exception {
+    void skippingAMessageWithoutADeadLetterTargetNeedsConfirmation(String deadLetterExchange) throws Exception {
         Map<String, Object> arguments = new HashMap<>(ELASTIC);
         if (!deadLetterExchange.isEmpty()) {
             arguments.put("x-dead-letter-exchange", deadLetterExchange);

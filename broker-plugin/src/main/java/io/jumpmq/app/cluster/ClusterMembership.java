@@ -164,7 +164,8 @@ public final class ClusterMembership implements Membership {
         broker.commands().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
-        queues.serve(broker, self.name()); // Do this before any link opens, because a peer can address this node's queues as soon as it is linked.
+        // Do this before any link opens, because a peer can address this node's queues as soon as it is linked.
+        queues.serve(broker, self.name());
         begun.complete(null);
         BlockingCall.onLoop(catalogLoop, () -> {
             node.share(broker);

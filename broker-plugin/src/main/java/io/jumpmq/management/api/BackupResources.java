@@ -54,7 +54,8 @@ final class BackupResources {
             throw HttpError.badRequest("this node has no data directory, so there is nothing to back up");
         }
         MessageStore store = node.broker().store();
-        CompletableFuture<Boolean> flushed = new CompletableFuture<>(); // Flush the catalog first, so that the backup includes every change that a client has seen confirmed.
+        // Flush the catalog first, so that the backup includes every change that a client has seen confirmed.
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>();
         store.whenCatalogFlushed(() -> flushed.complete(true));
         Call.await(flushed);
         Open begun = open(store);

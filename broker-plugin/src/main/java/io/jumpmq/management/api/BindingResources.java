@@ -39,7 +39,8 @@ public final class BindingResources {
     private static final List<UnaryOperator<String>> KEY_SPELLINGS = List.of(
             key -> key,
             key -> URLDecoder.decode(key, UTF_8), // For clients that did not escape the key again for the path.
-            key -> key.replace("%2A", "*")); // The build of commit 755b374 left '*' unescaped, and tools have stored its keys.
+            // The build of commit 755b374 left '*' unescaped, and tools have stored its keys.
+            key -> key.replace("%2A", "*"));
 
     private final Node node;
     private final RingPauses pauses;

@@ -213,7 +213,8 @@ final class QueueDocuments {
                 queue.settings().deliveryLimit().orElse(node.broker().queues().defaultDeliveryLimit());
         if (limit < Integer.MAX_VALUE) {
             map.put("delivery_limit", limit);
-        } else if (!node.settings().reportsRabbitMq3()) { // NServiceBus fails on "unlimited" if the broker reports RabbitMQ version 3.
+        } else if (!node.settings().reportsRabbitMq3()) {
+            // NServiceBus fails on "unlimited" if the broker reports RabbitMQ version 3.
             map.put("delivery_limit", "unlimited");
         }
     }

@@ -114,7 +114,8 @@ final class RedriveBatch {
             throw new LeaderRequests.LeaderChanging(source);
         }
         QueueReply<Long> safe = leaders.send(source, QueueLeader::checkpoint).get();
-        if (!(safe instanceof QueueReply.NotLeader<Long>)) { // Not being the leader any more is no error: the leader transfer has replicated this batch's removals.
+        // Not being the leader any more is no error: the leader transfer has replicated this batch's removals.
+        if (!(safe instanceof QueueReply.NotLeader<Long>)) {
             safe.orThrow(source);
         }
         Map<String, Integer> leftByReason = new TreeMap<>();

@@ -79,7 +79,8 @@ final class RingDrainResources {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
         RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
-        List<String> unused = call.awaitAll(); // A node that has not applied the ring change in time reports that in its response below.
+        // A node that has not applied the ring change in time reports that in its response below.
+        List<String> unused = call.awaitAll();
         byte[] request = Json.write(Map.of(
                 "epoch",
                 change.after().epoch(),

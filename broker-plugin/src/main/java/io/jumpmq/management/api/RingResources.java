@@ -115,7 +115,8 @@ final class RingResources {
         View view = Call.await(node.broker()
                 .commands()
                 .look(unused -> new View(router(call).state(), node.cluster().appliedIndex())));
-        Map<String, @Nullable Object> map = RingDocuments.head(view.ring); // The ring's digest is computed here, so that it does not occupy the catalog's loop.
+        // The ring's digest is computed here, so that it does not occupy the catalog's loop.
+        Map<String, @Nullable Object> map = RingDocuments.head(view.ring);
         map.put("applied_index", view.appliedIndex);
         return Answer.of(map);
     }

@@ -314,7 +314,8 @@ final class ScatterGather {
     private static @Nullable Reply await(CompletableFuture<Reply> reply) {
         try {
             Reply arrived = reply.join();
-            if (HttpMemory.isRefusal(arrived.error)) { // The other node lacked the memory to answer. Fail, or the response would silently omit that node's items.
+            // The other node lacked the memory to answer. Fail, or the response would silently omit that node's items.
+            if (HttpMemory.isRefusal(arrived.error)) {
                 throw new HttpError(arrived.status, arrived.error, arrived.reason);
             }
             return arrived;

@@ -96,7 +96,8 @@ public final class HttpThreads implements AutoCloseable {
                 });
         pool.allowCoreThreadTimeOut(true);
         pool.setRejectedExecutionHandler((task, unused) -> {
-            if (!pool.isShutdown()) { // A task that is rejected after a shutdown can be dropped, because its connection is about to be closed.
+            // A task that is rejected after a shutdown can be dropped, because its connection is about to be closed.
+            if (!pool.isShutdown()) {
                 throw new RejectedExecutionException(name + " has " + waiting + " waiting tasks");
             }
         });
