@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 public enum AuthBackend {
     INTERNAL,
     OAUTH2,
-    /** OAuth 2 without a resource server. */
+    /** OAuth 2 is listed, but no resource server is configured for it. */
     UNCONFIGURED,
-    /** Another backend, or different ones for authentication and authorisation. */
+    /** A backend that JumpMQ lacks, or an entry with different backends for authentication and authorisation. */
     UNSUPPORTED;
 
     /** The usable backends of AMQP logins, in order. */

@@ -253,8 +253,8 @@ public final class ClusterOptions {
     }
 
     /**
-     * The environment variable that holds the cluster secret. The secret is never part of a settings file or of the
-     * command line.
+     * The environment variable that holds the cluster secret. The secret itself is never written in a settings file or
+     * on the command line.
      */
     public static final String SECRET_VARIABLE = "JUMPMQ_CLUSTER_SECRET";
 

@@ -31,9 +31,9 @@ final class CompanionFiles {
     }
 
     /**
-     * Reads the directories that were added since the last call.
+     * Reads the companion files in the directories that were added since the last call.
      *
-     * @param named a file to read instead of their advanced.config; empty if there is none
+     * @param named a file to read instead of each directory's advanced.config; empty if there is none
      */
     void read(String named) {
         Optional<Path> chosen = Stream.of(named, named + ".config")

@@ -139,8 +139,8 @@ final class Environment {
     }
 
     /**
-     * The option that one of RabbitMQ's variables sets, or null. Clients use the name RABBITMQ_PASSWORD too, so that
-     * one counts only if Bitnami's chart marks it as the default user's password.
+     * The option that one of RabbitMQ's variables sets, or null. RABBITMQ_PASSWORD is often meant for a client, so it
+     * sets the default user's password only together with RABBITMQ_SECURE_PASSWORD=yes, as in Bitnami's Helm chart.
      */
     private @Nullable Option<?> rabbitMqSetting(String name) {
         return name.equals("RABBITMQ_PASSWORD")

@@ -53,14 +53,14 @@ final class ErlangParameter {
         translate(application + "." + name, value);
     }
 
-    /** The translated values, by key. A value without a text has no equivalent in rabbitmq.conf. */
+    /** The translated values, by key. A value whose {@link Term#text} is null cannot be expressed in rabbitmq.conf. */
     Map<String, Term> values() {
         return values;
     }
 
     /**
-     * The keys whose earlier values, including those of their subkeys, no longer apply, because a list replaces a whole
-     * list.
+     * The keys for which the values from earlier sources must be removed, with their subkeys, because an Erlang list
+     * replaces the previous list as a whole.
      */
     List<String> replaced() {
         return replaced;

@@ -43,7 +43,10 @@ final class ListenerAliases {
         return all;
     }
 
-    /** The values that the aliases give to their counterparts, by member name. */
+    /**
+     * The values that the aliases imply, by the option that each alias stands for. The inner maps are keyed by {@link
+     * Option#member}.
+     */
     static Map<Option<?>, Map<String, ?>> resolve(Settings settings) {
         Map<Option<?>, Map<String, ?>> implied = new LinkedHashMap<>();
         HttpOptions management = Options.MANAGEMENT;

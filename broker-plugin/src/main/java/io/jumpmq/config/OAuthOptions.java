@@ -114,7 +114,10 @@ public final class OAuthOptions {
             null,
             "Further issuers: oauth_providers.NAME.issuer, .jwks_uri and the other settings for keys and HTTPS.");
 
-    /** Maps the keys that have a different name within a section to their top-level keys. */
+    /**
+     * Maps the keys that have a different name within a resource server's or provider's section to their top-level
+     * keys.
+     */
     private static final Map<String, String> RENAMED = Map.of("id", ID.key(), "oauth_provider_id", PROVIDER.key());
 
     private OAuthOptions() {}
@@ -155,9 +158,10 @@ public final class OAuthOptions {
     }
 
     /**
-     * The entries of {@link #SERVERS} or {@link #PROVIDERS}, by name. Each holds its values under the top-level options.
+     * Splits the keys below {@link #SERVERS} or {@link #PROVIDERS} into one section for each resource server or
+     * provider, by name. A section is queried with the same options as the top-level settings.
      *
-     * @throws ConfigException when an entry has an unknown key or an invalid value
+     * @throws ConfigException when a section has an unknown key or an invalid value
      */
     public static Map<String, Settings> sections(Settings settings, Option<String> family) {
         Map<String, Settings.Builder> builders = new TreeMap<>();

@@ -374,7 +374,8 @@ public final class Options {
             "The number of event loop threads. Default: the number of CPU cores.");
 
     /**
-     * All options, in the order of the reference page. A family comes after any fixed keys that look like its members.
+     * All options, in the order of the reference page. An option whose key ends in {@code .*} comes after any fixed
+     * keys that it would also match.
      */
     static final List<Option<?>> ALL = Stream.<List<Option<?>>>of(
                     List.of(TCP, NO_TCP, MORE_TCP, TLS, NO_TLS, MORE_TLS, PROXY_PROTOCOL),

@@ -120,7 +120,8 @@ public final class Settings {
             } catch (IllegalArgumentException e) {
                 String shown = Options.PASSWORDS.contains(option) ? "" : " = " + TextFile.visible(text);
                 String problem = (where.equals(key) ? key : where + ": " + key) + shown + ": " + e.getMessage();
-                // RabbitMQ starts with any word here, and restricts no user.
+                // RabbitMQ accepts an invalid value for loopback_users and then restricts no user, so it is only a
+                // warning here.
                 if (option.equals(Options.LOOPBACK_USERS)) {
                     problems.warning(problem + "; the line is ignored");
                 } else {
@@ -264,14 +265,17 @@ public final class Settings {
         return find(option).orElseThrow(() -> new NoSuchElementException(option.key()));
     }
 
-    /** The values of a numbered family, in the order of their numbers. */
+    /** The values of an option with numbered keys, such as {@code auth_backends.1}, in the order of their numbers. */
     public <T> List<T> list(Option<T> family) {
         Map<String, T> sorted = new TreeMap<>(NUMERIC_ORDER);
         sorted.putAll(members(family));
         return List.copyOf(sorted.values());
     }
 
-    /** The configured values of a family, by member name. */
+    /**
+     * The configured values of an option whose key ends in {@code .*}, by the part of the key that replaces the
+     * asterisk.
+     */
     @SuppressWarnings("unchecked") // Each option's values were parsed by its own kind.
     public <T> Map<String, T> members(Option<T> family) {
         return Collections.unmodifiableMap((Map<String, T>) (Map<String, ?>) values.getOrDefault(family, Map.of()));

@@ -102,7 +102,10 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
         }
     }
 
-    /** JUnit closes this with the class's store: through CloseableResource before 5.13, and AutoCloseable since. */
+    /**
+     * A running broker, which JUnit closes after the test class: through CloseableResource before JUnit 5.13, and
+     * through AutoCloseable since.
+     */
     private final class Running implements AutoCloseable, ExtensionContext.Store.CloseableResource {
         private final JumpMq broker;
         private boolean isAssigned;

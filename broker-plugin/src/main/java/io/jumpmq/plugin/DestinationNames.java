@@ -1,7 +1,8 @@
 package io.jumpmq.plugin;
 
 /**
- * Converts destinations to and from text for a router's snapshot, because destination objects do not survive a restart.
+ * Converts destinations to and from text for {@link Router#snapshot}, because destination objects do not survive a
+ * restart.
  */
 public interface DestinationNames {
     /** Returns a text that identifies this queue or exchange. */

@@ -12,9 +12,9 @@ public interface ExchangeType {
     String description();
 
     /**
-     * Creates the router for an exchange without bindings. The broker also calls this to validate a declaration and to
-     * try changes on a copy, so it may create many more routers than there are exchanges. It discards them without
-     * notice.
+     * Creates the {@link Router} for an exchange that has no bindings yet. The broker also calls this to validate a
+     * declaration and to try changes on a copy, so it may create many more routers than there are exchanges. It
+     * discards them without notice.
      *
      * @throws RefusedException if the arguments are invalid for this type
      */

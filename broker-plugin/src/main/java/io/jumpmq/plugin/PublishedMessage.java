@@ -4,8 +4,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a message that a router can read. Everything except the routing key is decoded on each call, so a router
- * should read only the values that it needs, and each only once.
+ * The parts of a message that a {@link Router} can read. Everything except the routing key is decoded on each call, so
+ * a router should read only the values that it needs, and each only once.
  */
 public interface PublishedMessage {
     /** The message's own routing key in UTF-8, not a key from its CC header. The array must not be modified. */

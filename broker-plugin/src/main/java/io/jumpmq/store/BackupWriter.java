@@ -9,7 +9,7 @@ import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Writes a backup's files durably. */
+/** Copies the files of a running node's {@link Backup} into a new data directory, and flushes each of them. */
 public final class BackupWriter {
     private static final Pattern NAME = Pattern.compile("(catalog|messages|consensus)/([a-z0-9][a-z0-9.]*)");
 

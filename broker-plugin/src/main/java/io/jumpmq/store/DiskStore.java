@@ -50,7 +50,10 @@ import org.slf4j.LoggerFactory;
 public final class DiskStore {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
 
-    /** The catalog's journal and the Raft log grow in steps of this size, or of a quarter of a smaller segment. */
+    /**
+     * The catalog's journal and the Raft log grow by this many bytes at a time, or by a quarter of the segment size if
+     * that is less.
+     */
     private static final long JOURNAL_STEP = 1 << 20;
 
     private static final long SEGMENT_SHARE = 4;
@@ -180,7 +183,10 @@ public final class DiskStore {
         return found.catalog().plain();
     }
 
-    /** The error for a change that cannot be replayed, by its index in {@link #recoveredChanges}. */
+    /**
+     * Returns the error to report for a recovered change that the catalog cannot apply, given its index in {@link
+     * #recoveredChanges}.
+     */
     public DamagedException refused(int index, String why) {
         CatalogRecovery.Recorded change = found.catalog().changes().get(index);
         return new DamagedException("catalog/" + change.file(), change.offset(), "cannot replay this change: " + why);
@@ -234,7 +240,7 @@ public final class DiskStore {
         recorder.begin(catalog);
         segments.delete(found.deletedQueues(catalog));
         Commit begun = segments.write();
-        if (begun != null) { // Nothing may be delivered while a crash would still look like a clean shutdown.
+        if (begun != null) { // Flush before any delivery, or a crash would look like a clean shutdown.
             begun.flush();
             segments.flushed(begun);
         }

@@ -84,7 +84,8 @@ final class OpenBackup implements Backup {
 
     private void openMessages() throws IOException {
         long first = Manifest.read(disks.messages()).first();
-        // Read after the manifest, so that it covers the copies of messages from segments that were compacted away.
+        // Compaction copies live messages to the end of the log before it removes their segment from the manifest.
+        // Reading the watermark after the manifest ensures that the backup includes those copies.
         Watermark flushed = Watermark.read(disks.messages());
         for (long number = first; number < flushed.number(); number++) {
             add(MESSAGES, Segment.name(number), Long.MAX_VALUE);

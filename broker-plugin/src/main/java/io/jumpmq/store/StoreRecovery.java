@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The recovered contents of a data directory. Reading changes no file, so a start and an inspection share this code.
+ * The recovered contents of a data directory. Reading changes no file, so both node startup and the offline store check
+ * use this code.
  */
 public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messages, RaftRecovery.Found consensus) {
 
@@ -45,7 +46,10 @@ public record StoreRecovery(CatalogRecovery.Found catalog, SegmentRecovery messa
         }
     }
 
-    /** Queues, and replicas of this node, whose deletion was recorded. A queue that the catalog has not declared yet is not one of them. */
+    /**
+     * The ids of the queues and local replicas that have been deleted, so that their messages can be deleted too. An id
+     * that the catalog has never recorded does not count as deleted.
+     */
     Set<Long> deletedQueues(List<Change> current) {
         Set<Long> deleted =
                 new HashSet<>(catalog.isAdopted() ? messages.log().index().queues() : catalog.queues());

@@ -19,8 +19,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * The text of a whole file, however an editor saved it: UTF-8, UTF-16 or UTF-32, with or without a byte order mark, with any line
- * ends. Bytes that are not UTF-8 are never guessed at: the caller decides whether they matter where they are.
+ * The text of a whole file, however an editor saved it: UTF-8, UTF-16 or UTF-32, with or without a byte order mark,
+ * with any line ends. No other encoding is guessed for bytes that are invalid UTF-8. Their location is reported, and
+ * the caller decides whether that is an error.
  */
 public final class TextFile {
     /** The size limit for files that people write by hand, and for bundles of certificates. */
@@ -34,7 +35,7 @@ public final class TextFile {
 
     private final byte[] utf8;
 
-    /** How many of the bytes are text. */
+    /** The number of bytes without any trailing Ctrl-Z. */
     private final int length;
 
     private TextFile(byte[] utf8) {

@@ -71,7 +71,10 @@ public final class TextStream {
         }
     }
 
-    /** Delivers the lines that end between from and end, and returns where the rest begins. */
+    /**
+     * Passes each complete line between the offsets {@code from} and {@code end} to the handler, and returns the offset
+     * of the incomplete rest.
+     */
     private static int split(byte[] buffer, int from, int end, byte separator, LineHandler handler) {
         int start = 0;
         for (int i = from; i < end; i++) {

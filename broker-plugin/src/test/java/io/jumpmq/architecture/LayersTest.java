@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The layers of the code. Each line may use only the lines below it. */
+/** Checks the dependencies between packages. Each layer may use only the layers that are listed after it. */
 class LayersTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -114,7 +114,7 @@ class LayersTest {
     }
 
     @Test
-    void commandsAndSettingsDoNotDependOnEachOther() {
+    void theCliAndConfigPackagesDoNotDependOnEachOther() {
         slices().matching("io.jumpmq.(cli|config)..")
                 .should()
                 .notDependOnEachOther()
@@ -162,7 +162,7 @@ class LayersTest {
     }
 
     @Test
-    void coresUseNoSocketFileThreadOrClock() {
+    void pureLogicPackagesUseNoSocketFileThreadOrClock() {
         noClasses()
                 .that()
                 .resideInAnyPackage(

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Other code reaches a queue only through its port. */
+/**
+ * Checks that other code reaches a queue only through the {@link QueuePort} interface, and never touches its state
+ * directly.
+ */
 class QueueDoorTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -75,7 +78,7 @@ class QueueDoorTest {
     }
 
     @Test
-    void onlyItsOwnPackageAndTheWiringUseTheLocalQueue() {
+    void onlyTheLeaderPackageAndTheBrokerClassUseLocalQueue() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.jumpmq.broker.leader")

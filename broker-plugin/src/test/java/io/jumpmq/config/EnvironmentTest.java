@@ -46,7 +46,7 @@ class EnvironmentTest {
     }
 
     @Test
-    void aClientsPasswordVariableCountsOnlyInBitnamisChart() {
+    void rabbitMqPasswordSetsTheDefaultPasswordOnlyWithBitnamisSecurePasswordFlag() {
         assertThat(read(Map.of("RABBITMQ_PASSWORD", "pw")).get(Options.DEFAULT_PASSWORD))
                 .isEqualTo("guest");
         assertThat(read(Map.of("RABBITMQ_PASSWORD", "pw", "RABBITMQ_SECURE_PASSWORD", "yes"))
@@ -66,7 +66,7 @@ class EnvironmentTest {
     }
 
     @Test
-    void aUserWithoutAPasswordOfTheirOwnIsAWarning() {
+    void settingTheDefaultUserWithoutAPasswordGivesAWarning() {
         assertThat(read(Map.of("RABBITMQ_DEFAULT_USER", "bob")).warnings())
                 .singleElement()
                 .asString()

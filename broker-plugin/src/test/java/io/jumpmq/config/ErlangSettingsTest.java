@@ -107,7 +107,7 @@ class ErlangSettingsTest {
                 "ssl_options [{verify_fun,{fun a:b/3,[]}}]",
                 "ssl_options [{certfile,\"c\"},{verify,verify_peer},{crl_check,peer}]"
             })
-    void aRestrictionThatCannotApplyStopsTheStart(String parameter) {
+    void anUnsupportedAccessRestrictionStopsTheStart(String parameter) {
         assertThat(arguments("-rabbit " + parameter).errors())
                 .singleElement()
                 .asString()

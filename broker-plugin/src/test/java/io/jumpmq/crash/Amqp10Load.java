@@ -86,10 +86,11 @@ final class Amqp10Load {
     }
 
     /**
-     * Publishes to the keys that publishers of the other protocol use.
+     * Publishes with the same routing keys as the AMQP 0-9-1 publishers.
      *
-     * @param first the number of the first message; names are {@code hash10:NUMBER}, up to a semicolon in the body
-     * @param until by {@link System#nanoTime}
+     * @param first the number of the first message; each body begins with the name {@code hash10:NUMBER} and a
+     *     semicolon
+     * @param until when to stop, by {@link System#nanoTime}
      */
     void publish(int first, int count, long until) {
         start("publisher-10", () -> {

@@ -569,7 +569,7 @@ class CrashIT {
                     note(got.getEnvelope().getExchange(), got.getEnvelope().getRoutingKey(), queue);
                     if (fetched.containsKey(name)) {
                         again++;
-                        mine.put(name, new Known()); // It may come back once more.
+                        mine.put(name, new Known()); // The next kill may bring it back.
                         if (afterOrder || !got.getEnvelope().isRedeliver()) {
                             wrong.add(what + ": fetched a round before, and back"
                                     + (afterOrder ? " after a stop in order: " : ", not marked: ") + name);

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  *
  * @param directory brokers open only copies of it
  * @param whole what a broker serves from it
- * @param states the topologies that a broker may serve after it has lost only unanswered changes, the oldest first; the
- *     last is that of {@code whole}
+ * @param states the topologies that a broker may serve, the oldest first. They differ only in changes that no client
+ *     has seen confirmed; the last is that of {@code whole}
  * @param owed the messages that had been confirmed when the process ended
  * @param log the records of its messages
  */
@@ -126,7 +126,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
                         .allMatch(ring -> ring.getValue().equals(found.rings().get(ring.getKey())));
     }
 
-    /** Whether a broker with this topology has kept every change that it had answered. */
+    /** Whether the topology in these contents includes every change that the broker had confirmed to a client. */
     boolean allows(Contents contents) throws IOException {
         Ledger.State found = stateOf(contents);
         return states.stream().anyMatch(state -> isSame(state, found));

@@ -29,8 +29,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param topology one line for each virtual host, user, permission, policy, exchange, queue and binding, as exported
  * @param rings the digest of each ring
  * @param setAside the messages that are reported as damaged, each as queue and position
- * @param healthy whether the check for damaged messages passes
- * @param faults violations that no damage excuses: altered bodies, duplicates, and queues that stop
+ * @param healthy whether the health check for damaged messages passes
+ * @param faults problems that must not occur even after damage: altered bodies, duplicates, and queues that stop
+ *     delivering
  */
 record Contents(
         Map<String, List<String>> queues,
@@ -44,7 +45,10 @@ record Contents(
     private static final List<String> KINDS =
             List.of("vhosts", "users", "permissions", "policies", "exchanges", "queues", "bindings");
 
-    /** A shared disk may delay a flush for long, but a real hang still exceeds this. */
+    /**
+     * How long to wait for the broker. A disk shared with other jobs may delay a flush for long, so only a real hang
+     * exceeds this.
+     */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
     private static final long STOPPED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);

@@ -192,7 +192,9 @@ final class LoggedRecords {
         }
     }
 
-    /** The offset up to which the last segment's own records say that it was flushed. More may have been flushed. */
+    /**
+     * The offset up to which the last segment's FLUSHED records say that it was flushed. More may have been flushed.
+     */
     long flushedInLast() {
         long last = last();
         return segment(last).stream()

@@ -50,7 +50,9 @@ final class Workload implements AutoCloseable {
     private volatile boolean enough;
 
     /**
-     * @param prefix for the names of messages and queues, and different for each process
+     * Creates the clients.
+     *
+     * @param prefix the prefix of message and queue names, which must differ for each broker process
      * @param backlog the number of messages to leave in the queues
      * @param prefetch the number of unacknowledged deliveries of each queue
      */

@@ -108,8 +108,8 @@ class ElasticMigrationTest {
     }
 
     /**
-     * Processes deliveries from the old queues. It stops when the command returns, so that the test fails if the
-     * command has not waited for them.
+     * Processes deliveries from the old queues until the command in {@code change} returns. Stopping then makes the
+     * test fail if the command has not waited for those deliveries.
      */
     private void workOnOldQueues(int messages, Future<?> change) {
         for (int done = 0; done < messages && !oldWork.isEmpty() && !change.isDone(); done++) {

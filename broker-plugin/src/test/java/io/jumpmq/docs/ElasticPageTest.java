@@ -50,7 +50,7 @@ class ElasticPageTest {
     }
 
     @Test
-    void theExamplesKeyIsTheCustomer() throws Exception {
+    void theJavaExampleUsesTheCustomerAsTheMessageKey() throws Exception {
         try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setUri(broker.uri());

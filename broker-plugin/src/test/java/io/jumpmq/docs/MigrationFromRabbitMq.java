@@ -33,7 +33,10 @@ class MigrationFromRabbitMq {
     private static final int BACKLOG_ROUNDS = 50;
     private static final int TIMEOUT_MINUTES = 5;
 
-    /** A shell replacement for the launcher, which would build the jar that this stage of CI does not need. */
+    /**
+     * A shell function that stands in for the {@code jumpmq} launcher. The launcher would build the jar, which this
+     * stage of CI does not otherwise need.
+     */
     private static final String JUMPMQ = """
             jumpmq() { "$JAVA" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC io.jumpmq.app.Main "$@"; }
             """;

@@ -6,7 +6,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import java.util.Map;
 
-/** The README's Java, so that it compiles and runs. */
+/** The README's Java examples as real code, so that tests can compile and run them. */
 final class ReadmeExample {
     private ReadmeExample() {}
 

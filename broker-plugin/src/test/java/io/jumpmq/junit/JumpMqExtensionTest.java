@@ -91,7 +91,7 @@ class JumpMqExtensionTest {
         private static final JumpMq EARLY = BROKER.broker();
 
         @Test
-        void theClassGetsTheBrokerThatItsStaticCodeSaw(JumpMq broker) throws Exception {
+        void aBrokerStartedByStaticCodeIsTheOneThatTheTestsReceive(JumpMq broker) throws Exception {
             assertThat(broker).isSameAs(EARLY).isSameAs(BROKER.broker());
             assertFresh(connect(broker, "guest"));
         }

@@ -10,7 +10,10 @@ import io.jumpmq.store.StoreSettings;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Members that are kept for programs written against release 755b374 behave as they did there. */
+/**
+ * Deprecated constructors and methods behave as they did in the release at commit 755b374, for programs that were
+ * written against it.
+ */
 @SuppressWarnings("deprecation")
 class DeprecatedApiTest {
     @Test

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An exchange type that was compiled against release 755b374 works on the class path of an embedded broker. */
+/**
+ * An exchange type that was compiled against the release at commit 755b374 works on the class path of an embedded
+ * broker.
+ */
 class LegacyExchangeTypeTest {
     private static final Path RELEASES = Path.of("src/test/resources/releases");
     private static final List<String> QUEUES = List.of("a", "b");

@@ -25,12 +25,12 @@ class ListComparisonTest {
     }
 
     @Test
-    void newFieldsAndSubjectsPassAndANullMayTakeAnyType() throws IOException {
+    void newFieldsAndRoutesAreAcceptedAndAFieldReleasedAsNullMayHaveAnyType() throws IOException {
         list("GET a", "[{'count':2,'policy':'p','new':true}]").add("GET b").verify();
     }
 
     @Test
-    void aRemovedSubjectOrFieldFails() {
+    void aRemovedRouteOrFieldIsReported() {
         assertThatThrownBy(() -> list("GET b", "[]").verify()).hasMessageContaining("\"GET a\"");
         assertThatThrownBy(
                         () -> list("GET a", "[{'count':1,'policy_name':'p'}]").verify())
@@ -38,7 +38,7 @@ class ListComparisonTest {
     }
 
     @Test
-    void aRetypedFieldFailsEvenAfterAnUpdate() throws IOException {
+    void aFieldWithAChangedTypeIsReportedEvenAfterTheListIsUpdated() throws IOException {
         ReleasedList retyped = list("GET a", "[{'count':'1','policy':null}]");
         retyped.update();
         assertThat(retyped.unlisted()).isEmpty();

@@ -28,7 +28,7 @@ class VersionTest {
         "README.md, is young \\((.+?)\\)",
         "docs/plugins.md, in version `(.+?)`"
     })
-    void aFileHasTheVersionOfTheRootPom(String file, String pattern) throws IOException {
+    void everyCopyOfTheVersionMatchesTheRootPom(String file, String pattern) throws IOException {
         String version = find("pom.xml", POM_VERSION).get(0);
 
         assertThat(find(file, pattern)).as("the version in %s", file).containsOnly(version);

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Fills a broker with one of everything that it stores. Nothing expires, since the fixtures are opened years later. */
+/**
+ * Fills a broker with one of everything that it stores, so that its data directory can be saved as a fixture for
+ * upgrade tests. Nothing expires, since the fixtures are opened years later.
+ */
 public final class Workload {
     static final String VHOST = "shop";
     static final List<String> RINGS = List.of("ring", "ring-rabbitmq", "ring-jump-back", "ring-header");

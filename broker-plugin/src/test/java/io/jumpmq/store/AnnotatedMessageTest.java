@@ -22,7 +22,9 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A client's annotation of a message survives a crash, and does not affect other messages. */
+/**
+ * An annotation that a consumer adds when it requeues a message survives a crash, and does not affect other messages.
+ */
 class AnnotatedMessageTest {
     private static final long NOW_MILLIS = 1_000_000;
 

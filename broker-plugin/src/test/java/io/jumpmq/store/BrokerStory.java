@@ -160,8 +160,8 @@ final class BrokerStory extends Story {
         }
 
         /**
-         * Notes a requeue or a rejection. A transient message may then be lost, because the dead-letter queue is a
-         * classic queue.
+         * Notes a requeue or a rejection, which may dead-letter the message. A transient message from the quorum queue
+         * may then be lost in a restart, because the dead-letter queue is a classic queue.
          */
         void mayDie() {
             mayBeGone |= !persistent && queue == Kind.QUORUM;
@@ -549,7 +549,7 @@ final class BrokerStory extends Story {
     private void advance(long millis) {
         settle();
         if (millis < 0) {
-            // Fires pending timers, because simulated timers follow the clock backwards.
+            // Fire the pending timers first, because setting the simulated clock back would postpone them.
             elapse(SimulatedNode.WRITE_BEHIND_MILLIS);
             if (clients.stream().anyMatch(client -> client.peer.isHeldByAlarm())) {
                 return; // Setting the clock back would make blocked messages arrive before they were sent.
@@ -749,7 +749,7 @@ final class BrokerStory extends Story {
                     null,
                     null);
             int size = switch (random.nextInt(60)) {
-                case 0 -> 70_000; // Larger than a segment, and than a round that the writing thread flushes itself.
+                case 0 -> 70_000; // Larger than a segment, and than StoreFlusher.LITTLE_BYTES.
                 case 1, 2, 3, 4, 5 -> random.nextInt(20_000);
                 default -> random.nextInt(600);
             };
@@ -1046,7 +1046,10 @@ final class BrokerStory extends Story {
             }
         }
 
-        /** The effective priority. Order is guaranteed only among messages of the same rank. */
+        /**
+         * The priority by which this queue orders a message. Order is guaranteed only among messages with the same
+         * result.
+         */
         private static int rank(Kind queue, int priority) {
             return switch (queue) {
                 case RANKED -> Math.min(3, priority);

@@ -132,7 +132,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void aRepairedNodeWithoutItsVoteGetsANewIdentityAndKeepsItsQueues() throws IOException {
+    void repairingANodeThatLostItsRaftLogGivesItANewIdentityAndKeepsItsQueues() throws IOException {
         StoreDisks disks = member();
         NodeId before = IncarnationFile.read(disks.catalog()).node();
         disks.consensus().delete(Segment.name(1));
@@ -205,7 +205,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void aReplicaIsKeptUntilItIsDroppedEvenIfOthersShareItsId() throws IOException {
+    void aReplicasMessagesAreKeptUntilItIsDroppedEvenIfAnotherNodesReplicaHasTheSameId() throws IOException {
         StoreDisks disks = follower(7, 1);
         restart(disks);
         assertThat(live(disks)).containsOnlyKeys(1L, 7L);
@@ -214,7 +214,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void aMemberWithRepairedMessagesStaysAMemberAndIsMarkedUntilItHasReportedTheLoss() throws IOException {
+    void aNodeWhoseMessagesWereRepairedStaysInItsClusterAndRemembersTheLossUntilItIsReported() throws IOException {
         StoreDisks disks = follower(7, 7, 5); // Queue 5 was deleted long ago.
         DiskStore store = open(follower());
         assertThat(store.messages().mayHaveLostData()).isFalse();

@@ -214,7 +214,10 @@ class DiskFaultsTest {
         }
     }
 
-    /** The node's outcomes, by the phase in which the fault occurs. */
+    /**
+     * Injects the fault into each call of this kind in turn, and describes how the node reacted, by the phase in which
+     * the fault occurred.
+     */
     private static String outcomes(Life before, boolean ofCatalog, Call call, Fault fault, boolean forever) {
         Map<Phase, Set<String>> outcomes = new EnumMap<>(Phase.class);
         for (Phase phase : Phase.values()) {

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What an elastic queue needs from its log: the bucket of each message, reads by position, its assignment table, and
- * records of its own state.
+ * What an elastic queue needs from its log: the bucket of each message, reads by position, its assignment of buckets to
+ * members, and state records, which hold the queue's internal state.
  */
 class ElasticLogTest {
     private static final long UNLIMITED = Long.MAX_VALUE / 2;

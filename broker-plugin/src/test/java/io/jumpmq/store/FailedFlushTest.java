@@ -75,7 +75,7 @@ class FailedFlushTest {
     }
 
     @Test
-    void aStartFailsOnceIfThePageCacheDropsAMessageDuringRecovery() throws IOException {
+    void startupFailsIfThePageCacheDropsAMessageDuringRecoveryAndSucceedsWhenRetried() throws IOException {
         SimulatedDisk disk = afterFailedFlush();
         SimulatedStore opened = new SimulatedStore(Simulation.inOrder(0), replica.catalog.kill(), disk);
 

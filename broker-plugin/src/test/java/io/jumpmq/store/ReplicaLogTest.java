@@ -166,11 +166,11 @@ class ReplicaLogTest {
     }
 
     /**
-     * A new leader assumes that a missing message was acknowledged if a later stamp is stored, so only a deletion may
-     * leave such a gap.
+     * If a message is missing but a later one from the same origin is stored, a new leader assumes that the missing one
+     * was acknowledged. So only a deletion may leave such a gap.
      */
     @Test
-    void deletionsThatOvertakeWaitingMessagesLoseNoneAndBringNoneBack() throws IOException {
+    void deletionsThatOvertakeMessagesOnAFullDiskNeitherLoseNorRestoreMessages() throws IOException {
         for (long seed = 0; seed < 20; seed++) {
             History history = new History(seed);
             SteppedReplica replica = new SteppedReplica();
@@ -208,7 +208,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void theDiskMatchesTheSafeStateDespiteCompactionSummariesAndAFullDisk() throws IOException {
+    void everythingReportedAsSafeIsOnDiskDespiteCompactionAndAFullDisk() throws IOException {
         for (long seed = 0; seed < 6; seed++) {
             History history = new History(seed);
             SteppedReplica replica = new SteppedReplica();
@@ -344,7 +344,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aPutRepairsAQuarantinedMessagePermanently() throws IOException {
+    void writingAQuarantinedMessageAgainRepairsItPermanently() throws IOException {
         SteppedReplica replica = new SteppedReplica();
         put(replica, 0, 3, 100);
         for (int i = 0; i < 2; i++) { // The first segment is then read from its summary.

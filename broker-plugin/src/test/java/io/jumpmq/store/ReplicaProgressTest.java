@@ -12,7 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A replica's progress on disk matches exactly what the replica has flushed. */
+/**
+ * Tests the record of how far a replica has caught up with its leader. On disk, it must match exactly the messages that
+ * the replica has flushed.
+ */
 class ReplicaProgressTest {
     private SteppedReplica replica;
 

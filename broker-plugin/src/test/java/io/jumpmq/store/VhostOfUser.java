@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A stub state machine without a catalog. It decides every batch by creating a virtual host that is named after the
- * user.
+ * A stub state machine without a catalog. Whatever the commands, each batch results in one change, which creates a
+ * virtual host named after the batch's user.
  */
 public class VhostOfUser implements CatalogLog.Machine {
     @Override

@@ -12,21 +12,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which member of an elastic queue owns each of its buckets. Immutable: a change returns a new assignment, so a preview
- * is a change whose result is not used.
+ * Which member of an elastic queue owns each of its buckets. Immutable: a change returns a new assignment, and can be
+ * previewed by discarding that result.
  *
  * <p>Unlike a {@link Ring}, it has a constant number of buckets. A key therefore never changes its bucket ({@link
  * ElasticHash}), and a change moves whole buckets between members. Each bucket has an <i>owner</i>, which receives its
- * messages, and a <i>home</i>. They differ while a named member is absent: others borrow its buckets until it returns.
+ * messages, and a <i>home</i>, which is the member that it normally belongs to. They differ while a <i>named</i> member
+ * (one with an {@code x-member-id}) is absent: others borrow its buckets until it returns.
  *
  * <ul>
- *   <li>Each present member owns its share of the buckets by weight, to within one bucket.
- *   <li>While no member is absent, a change moves as few buckets as possible.
- *   <li>If named members only leave and return, every bucket has its former owner once all are back.
+ * <li>Each present member owns its share of the buckets by weight, to within one bucket.
+ * <li>While no member is absent, a change moves as few buckets as possible.
+ * <li>If named members only leave and return, every bucket has its former owner once all are back.
  * </ul>
  *
- * <p>The {@link Balancer} departs from these shares with <i>overrides</i>. An override names a bucket's owner while
- * that member is present. It ends when the member is forgotten, or a join or a weight takes the bucket from its home.
+ * <p>The {@link Balancer} departs from these shares with <i>overrides</i>. An override gives a bucket to a chosen
+ * member while that member is present. It ends when the member is forgotten, or when a join or a change of weight gives
+ * the bucket a new home.
  */
 public final class Assignment {
     public static final int MIN_BUCKETS = 16;

@@ -15,16 +15,17 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Moves buckets until the members' loads follow their weights. A member's <i>level</i> is its load divided by the load
- * that its weight asks for.
+ * Moves buckets between the members of an elastic queue until their loads are proportional to their weights. A member's
+ * <i>level</i> is its load divided by its fair share of the total load.
  *
  * <ol>
- *   <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is {@value #ERRORS} standard errors
- *       above 1. Once it has given or taken buckets, {@value #ERRORS_AFTER_MOVES} suffice, so that moves by an early,
- *       rough estimate are corrected soon.
- *   <li>The busiest of these gives away the bucket that most lowers the higher of its own and the taker's level.
- *   <li>It stops at {@value #STOP_LEVEL}, or when no move helps. One call moves at most 1 % of the buckets, or {@value
- *       #MIN_BUDGET} if that is more.
+ * <li>A member is overloaded if its level exceeds {@value #START_LEVEL}, and is {@value #ERRORS} standard errors above
+ *     1. Once it has given or taken buckets, {@value #ERRORS_AFTER_MOVES} suffice, so that moves based on an early,
+ *     rough estimate are corrected soon.
+ * <li>The busiest overloaded member gives a bucket to another member. The bucket is chosen to minimize the higher of
+ *     their two levels.
+ * <li>A member stops giving at level {@value #STOP_LEVEL}, or when no move helps. One call moves at most 1 % of the
+ *     buckets, or {@value #MIN_BUDGET} if that is more.
  * </ol>
  */
 public final class Balancer {

@@ -28,15 +28,17 @@ public final class Movement<D> {
 
     private record Pair<D>(@Nullable D from, @Nullable D to) {}
 
-    /** The count that represents the whole key space. */
+    /**
+     * The integer that represents all keys. A share is stored as a count, which is the share multiplied by this number.
+     */
     private final long whole;
 
     /** The counts for buckets that exist in both states and change their owner. */
     private final Map<Pair<D>, Long> handedOver;
 
     /**
-     * By destination, the number of buckets that exist in only one of the two states. Each such bucket exchanges one
-     * count with every bucket of the other state.
+     * By destination, the number of buckets that exist in only one of the two states. A share of 1/(n·m) of the keys
+     * moves between each such bucket and every bucket of the other state.
      */
     private final Map<@Nullable D, Long> spreadFrom;
 

@@ -10,14 +10,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Computes the owners and homes of all buckets after a membership change. Members are indexes into one list.
+ * Computes the owners and homes (see {@link Assignment}) of all buckets after a membership change. Members are indexes
+ * into one list.
  *
- * <p>Each present member has a quota, and fills it in this order:
+ * <p>Each present member has a quota of buckets, and fills it in this order:
  *
  * <ol>
- *   <li>with the buckets whose home it is, starting with those that it owns already;
- *   <li>with the buckets that it has borrowed;
- *   <li>with the remaining buckets, which are dealt in turn.
+ * <li>with the buckets whose home it is, starting with those that it owns already;
+ * <li>with the buckets that it has borrowed from absent members;
+ * <li>with the remaining buckets, which are dealt in turn.
  * </ol>
  *
  * <p>Takes O(buckets + members · log members).
@@ -95,7 +96,7 @@ final class Reassignment {
                 roundedDown.add(member);
             }
         }
-        // The sort is stable, so age breaks ties.
+        // The sort is stable, so the older member wins a tie.
         roundedDown.sort(Comparator.comparing((Integer member) -> homeCounts[member] <= lacking[member])
                 .thenComparing(member -> owned[member] <= lacking[member]));
         roundedDown.subList(0, spare).forEach(member -> lacking[member]++);

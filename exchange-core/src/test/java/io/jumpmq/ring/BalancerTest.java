@@ -71,7 +71,7 @@ class BalancerTest {
     }
 
     @Test
-    void aMemberOutsideTheWorkingSetNeitherGivesNorTakesBuckets() {
+    void aMemberExcludedFromBalancingNeitherGivesNorTakesBuckets() {
         assertThat(settled(EVEN, steady(100_000), Set.of("a", "b")).bucketsOf("c"))
                 .isEqualTo(40);
         assertThat(settled(EVEN, steady(100_000), Set.of("b", "c"))).isSameAs(EVEN);
@@ -86,7 +86,7 @@ class BalancerTest {
     }
 
     @Test
-    void theEstimateFollowsAKeyThatTurnsHotOrColdWithinThreeRounds() {
+    void theLoadEstimateFollowsAKeyThatTurnsHotOrColdWithinThreeMeasurements() {
         assertThat(after(steady(0), 3, 119_000).share(0)).isCloseTo(0.5, within(0.001));
         assertThat(after(steady(119_000), 3, 0).share(0)).isZero();
         Traffic warmer = after(steady(0), 3, 5_000);

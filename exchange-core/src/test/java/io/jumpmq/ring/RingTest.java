@@ -91,7 +91,7 @@ class RingTest {
     }
 
     @Test
-    void aStaleUnbindChangesNothing() {
+    void anUnbindWithAnOutdatedWeightChangesNothing() {
         ring.bind("a", 2);
         ring.bind("a", 5);
         RingState<String> before = ring.state();

@@ -50,7 +50,7 @@ public final class LiveHeap {
                 if (!window.tryAcquire(1, TimeUnit.MINUTES)) {
                     throw new TimeoutException("no delivery for a minute: the messages may exceed the watermark");
                 }
-                ByteBuffer.wrap(payload).putLong(sent); // The broker keeps equal headers only once.
+                ByteBuffer.wrap(payload).putLong(sent); // Unique, or the broker would share one copy.
                 publisher.basicPublish("", queue, properties, new byte[0]);
             }
         }

@@ -20,8 +20,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Measures ordered rings on running brokers; {@code ordered.sh} starts them. Arguments: URI, queue type, rounds, seconds
- * per load, and the brokers' process ids. An instance is a ring of 12 queues with its publisher and consumers.
+ * Measures the CPU cost and the pauses of ordered rings on running brokers, which {@code ordered.sh} starts. Arguments:
+ * URI, queue type, rounds, seconds per load, and the brokers' process ids. Each object of this class is one ring of 12
+ * queues with its publisher and consumers.
  */
 public final class OrderedRings {
     private static final int QUEUES = 12;

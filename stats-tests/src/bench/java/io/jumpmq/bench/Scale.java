@@ -96,7 +96,7 @@ public final class Scale {
             this.points = points;
         }
 
-        /** The options of {@code jumpmq perf} at a point. */
+        /** The options of {@code jumpmq perf} for this number of queues, connections, publishers, bytes or cores. */
         abstract String load(int x);
     }
 

@@ -59,7 +59,7 @@ class ElasticUniformityTest {
 
     /** The control: the same test fails if the queue hashes with the exchange's seed. */
     @Test
-    void theExchangesSeedWouldSkewTheShares() {
+    void reusingTheExchangesHashSeedWouldSkewTheMembersShares() {
         Holm holm = new Holm();
 
         test(holm, "equal seeds", routed(HashAlgorithm.JUMP, 2_048), HashAlgorithm.JUMP::bucket);

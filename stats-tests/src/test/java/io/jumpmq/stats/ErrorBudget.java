@@ -1,9 +1,9 @@
 package io.jumpmq.stats;
 
 /**
- * The chance that a correct JumpMQ fails this suite at all is at most one in a million (Bonferroni over the classes,
- * Holm within each). Seeds are fixed, so a build either always passes or always fails; the budget says how seldom a
- * change of seed would make a correct program fail.
+ * Divides the allowed false-alarm probability among the statistical test classes. A correct JumpMQ fails the suite with
+ * a chance of at most one in a million (Bonferroni over the classes, Holm within each). Seeds are fixed, so a build
+ * either always passes or always fails; the budget says how seldom a change of seed would make a correct program fail.
  */
 final class ErrorBudget {
     static final double ALL = 1e-6;

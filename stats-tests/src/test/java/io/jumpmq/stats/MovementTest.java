@@ -74,8 +74,9 @@ class MovementTest {
     }
 
     /**
-     * The percentage of keys that each change moves, with RabbitMQ's shifting down and with JumpMQ's swapping. The
-     * expected values come from a simulation with 200,000 keys; the computed ones are exact.
+     * Compares the percentage of keys that each change moves in RabbitMQ, which closes a gap by shifting all higher
+     * buckets down, and in JumpMQ, which swaps the last bucket into it. The expected values come from a simulation with
+     * 200,000 keys; the computed ones are exact.
      */
     @Test
     void theMovedSharesOfSwappingAndShiftingDownMatchASimulation() {

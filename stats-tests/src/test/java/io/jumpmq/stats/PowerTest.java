@@ -41,7 +41,7 @@ class PowerTest {
     @Test
     void theOverflowOfMathAbsIsDetected() {
         BucketChoice slip = (hash, buckets) -> Math.abs((int) hash) % buckets;
-        // Only one hash in 2³² is affected, so no sample finds the bug and the corner cases must.
+        // Only one hash in 2³² is affected, so no random sample finds this bug. Only a test of corner cases can.
         assertThat(slip.bucket(Integer.MIN_VALUE, BUCKETS)).isNegative();
     }
 

@@ -62,9 +62,9 @@ class SeedTableTest {
     }
 
     /**
-     * The old ring put each queue on a circle at as many random points as its weight; a queue's share is the length of
-     * the arcs before its points. Such arcs are exponentially distributed whatever the hash, so only more points make
-     * the shares more even.
+     * Before 2018, RabbitMQ put each queue on a circle at as many random points as its weight; a queue's share is the
+     * length of the arcs before its points. Such arcs are exponentially distributed whatever the hash, so only more
+     * points make the shares more even.
      *
      * <p>Setting: 48 equal queues, as in issue 37 of rabbitmq-consistent-hash-exchange (2018). That report's standard
      * deviations, about 2,400 before and 120 after, fit 700,000 messages and 36 points a queue: for jump, √(14,583 ·

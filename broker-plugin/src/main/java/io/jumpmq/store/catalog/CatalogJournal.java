@@ -86,8 +86,8 @@ public final class CatalogJournal {
     public static CatalogJournal open(Disk disk, CatalogRecovery.Found found, long step) throws IOException {
         if (found.isNew() || found.isAdopted()) {
             Watermark.NOTHING.create(disk);
-            // A directory in the old format gets a manifest for its current generation. The first snapshot begins the
-            // next one.
+            // A directory in format version 1 has no manifest, so create one for its current generation. The first
+            // snapshot begins the next generation.
             new Manifest(found.generation(), found.generation(), 0).create(disk);
         }
         return new CatalogJournal(disk, found.generation(), step);
@@ -130,8 +130,8 @@ public final class CatalogJournal {
      * @return false if the disk is full, in which case no change was written
      */
     public synchronized boolean append(List<Change> changes, boolean always) throws IOException {
-        // Write a FLUSHED record if other data has been flushed since the last one. No space is reserved for this
-        // record, so skip it when space is short.
+        // A FLUSHED record tells recovery how far the file was flushed. Write one if other data has been flushed since
+        // the last one. No space is reserved for it, so skip it when space is short.
         if (flushedEnd > toldFlushed + FLUSHED_SIZE && !isShort()) {
             writeFlushed();
         }
@@ -148,7 +148,8 @@ public final class CatalogJournal {
     }
 
     /**
-     * Whether there is space for additions of this size, and for deleting them later. Extends the file if necessary.
+     * Whether the file has space for changes of this size that add objects, and for the changes that will later delete
+     * those objects. Extends the file if necessary.
      */
     synchronized boolean hasRoom(long bytes) throws IOException {
         try {
@@ -161,7 +162,7 @@ public final class CatalogJournal {
         }
     }
 
-    /** Retracts the last decision, because it could not be applied. */
+    /** Appends a record that cancels the changes of the last {@link #append}, because they could not be applied. */
     synchronized void retract() throws IOException {
         write(Records.payload(Records.RETRACTED));
         allocated = Math.max(allocated, end);
@@ -183,31 +184,38 @@ public final class CatalogJournal {
         return Records.encode(payloads, generation, offset);
     }
 
-    /** Whether the file has so little free space that it should be extended. It takes no lock: the store's writer asks in each round, and confirms must not wait for a snapshot. */
+    /**
+     * Whether the file has so little free space that it should be extended. It takes no lock: the thread that writes
+     * messages calls it frequently, and would delay confirms if it had to wait for a snapshot.
+     */
     public boolean isShort() {
         return left() < step;
     }
 
-    /** Extends the file ahead of need. */
+    /** Extends the file before its free space runs out. */
     public void extend() throws IOException {
         extend(step / 2);
     }
 
     /**
-     * The file's free space for additions and their deletion, excluding the reserve for deleting everything that
-     * exists.
+     * The free space that is available for new objects and for their later deletion. It excludes the reserve for
+     * deleting all existing objects.
      */
     private long left() {
         return allocated - end - toDeleteAll(end);
     }
 
-    /** The reserve for deleting everything. A deletion's record is never larger than the records of what it deletes. */
+    /**
+     * The space that is reserved so that all existing objects can be deleted on a full disk. The record of a deletion
+     * is never larger than the records that created the object.
+     */
     private long toDeleteAll(long end) {
         return step + snapshotBytes + end;
     }
 
     /**
-     * Extends the file, so that it has space for additions of this size and for deleting them later. Thread-safe.
+     * Extends the file, so that it has space for changes of this size that add objects, and for the changes that will
+     * later delete those objects. Thread-safe.
      *
      * @throws IOException if the disk cannot allocate the space, in which case the journal is unchanged
      */
@@ -231,7 +239,7 @@ public final class CatalogJournal {
         end = to;
     }
 
-    /** Makes the written records durable, and advances the watermark. Thread-safe. */
+    /** Makes the written records durable, and advances the flush {@link Watermark}. Thread-safe. */
     public void flush() throws IOException {
         synchronized (flushing) {
             long upTo = end;

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the catalog's files without changing them. */
 public final class CatalogRecovery {
-    /** Describes the loss when a whole file is missing, so that its contents are unknown. */
+    /**
+     * The end of the error message for a missing file. It lists all kinds of objects, because the file's contents are
+     * unknown.
+     */
     public static final String WITH_ALL =
             "; the queues, exchanges, bindings, users, permissions and policies recorded there are lost";
 
@@ -35,12 +38,14 @@ public final class CatalogRecovery {
     private final Set<Long> queues = new HashSet<>();
 
     /**
-     * The changes read so far of a decision (the atomic result of one request) whose last record has not been read yet.
+     * The changes read so far of an incomplete decision. A decision is the atomic list of changes that one request
+     * caused, and may span several records.
      */
     private final List<Recorded> undecided = new ArrayList<>();
 
     /**
-     * The index of the previous record's first change, if that record ended a decision; -1 if it did not, or is lost.
+     * Where the last decision's changes begin in the list of recovered changes, so that it can be retracted; -1 if the
+     * previous record did not complete a decision, or is lost.
      */
     private int lastDecision = -1;
 
@@ -140,7 +145,8 @@ public final class CatalogRecovery {
     }
 
     /**
-     * The incarnation in the node file. If that file is lost and the catalog knows only one node, returns that node's.
+     * Reads the incarnation from the {@link IncarnationFile}. If that file is lost and the catalog knows only one node,
+     * returns that node's last incarnation.
      */
     private @Nullable Incarnation incarnation() throws IOException {
         Incarnation its = null;
@@ -154,7 +160,7 @@ public final class CatalogRecovery {
         }
         Incarnation recorded = started.get(its.node());
         boolean isKnown = recorded == null
-                ? started.isEmpty() || isShared // The node may have only just joined.
+                ? started.isEmpty() || isShared // A cluster may not list a new node yet.
                 : its.equals(recorded) || recorded.endedBefore(its);
         if (!isKnown) {
             damage.found(

@@ -6,7 +6,10 @@ import io.jumpmq.store.disk.Disk;
 import io.jumpmq.store.format.DualSlotFile;
 import java.io.IOException;
 
-/** The file that names a data directory's node and its latest incarnation. A start writes it before any other data. */
+/**
+ * The file that identifies the node that owns a data directory, and that node's latest incarnation. At startup it is
+ * written before any other data.
+ */
 public final class IncarnationFile {
     public static final String NAME = "node";
 

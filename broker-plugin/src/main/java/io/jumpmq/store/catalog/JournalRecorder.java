@@ -61,7 +61,7 @@ public final class JournalRecorder implements CatalogRecorder {
     }
 
     /**
-     * Begins a generation with a snapshot of the whole catalog.
+     * Writes a snapshot of the whole catalog, and starts a new journal file after it.
      *
      * @param catalog the changes that rebuild the catalog
      * @throws NotWrittenException if the disk is full
@@ -142,7 +142,7 @@ public final class JournalRecorder implements CatalogRecorder {
         }
     }
 
-    /** Begins a new generation, unless the disk is full. */
+    /** Replaces the journal with a snapshot of the catalog, unless the disk is full. */
     public void snapshot(CatalogLog.Machine catalog) {
         try {
             List<Change> changes = catalog.snapshot();

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalog log of a single node, which decides commands in the order of their arrival. A durable decision is
- * answered once the store's threads have flushed it.
+ * The catalog log of a standalone node, which executes commands in the order of their arrival. If a command's changes
+ * are durable, its caller is answered once the store's threads have flushed them.
  */
 public final class LocalCatalogLog implements CatalogLog {
     /** A caller that waits for a flush gets a timeout after at least this long, and at most twice as long. */
@@ -65,7 +65,7 @@ public final class LocalCatalogLog implements CatalogLog {
         carryOut(List.of(batch), outcomes -> answer.accept(outcomes.get(0)));
     }
 
-    /** Decides each command separately, and flushes all of them together. */
+    /** Accepts or refuses each command separately, and flushes the changes of all of them together. */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
         carryOut(batch.each(), answer);

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Finds disk operations that do not return. Their age grows only with each {@link #check}, so a pause of the whole
- * process is not taken for a stalled disk.
+ * Detects disk operations that hang. An operation's timeout is counted down by the calls to {@link #check}, and not by
+ * a clock, so a pause of the whole process is not mistaken for a stalled disk.
  */
 public final class DiskStalls {
     private static final long TIMEOUT_MILLIS = 10_000;
@@ -39,7 +39,8 @@ public final class DiskStalls {
     }
 
     /**
-     * Ages the running operations, and describes an overdue one; empty if there is none. Only one thread may call this.
+     * Subtracts the elapsed time from the timeout of each running operation. Returns a description of the stall if one
+     * has timed out, or else an empty string. Only one thread may call this.
      */
     public String check(long elapsedMillis) {
         boolean isStalled = false;

@@ -21,12 +21,15 @@ public final class FileDisk implements Disk {
     private static final String UNFINISHED = ".tmp";
 
     /**
-     * A new file is flushed in steps of this size, so that a confirm's flush waits behind one step and not the whole
-     * file.
+     * The zeros that fill a new file are flushed in parts of this size, so that a flush for publisher confirms waits
+     * for one part at most, and not for the whole file.
      */
     private static final int ZEROS_PER_FLUSH = 4 * ZERO_BYTES;
 
-    /** On Windows, another program such as a virus scanner may hold a file for a moment: 5 s at most. */
+    /**
+     * How often a file operation is attempted on Windows, where a virus scanner or another program may briefly hold the
+     * file. All attempts together take 5 s.
+     */
     private static final int SHARING_ATTEMPTS = 100;
 
     private static final long SHARING_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -5,13 +5,16 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A durable flag: a file that is not empty. Its text is for operators. */
+/**
+ * A durable flag, which is set while a file exists and is not empty. The file's text only explains the flag to
+ * operators.
+ */
 public class MarkFile {
     private final Disk disk;
     private final String name;
     private volatile boolean isSet;
 
-    /** Reads the mark. */
+    /** Reads the flag from the file with this name. */
     protected MarkFile(Disk disk, String name) throws IOException {
         this.disk = disk;
         this.name = name;

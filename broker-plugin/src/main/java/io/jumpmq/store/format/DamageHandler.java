@@ -4,12 +4,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the damage that prevents a start. A start throws at the first report, while an inspection collects all of
- * them.
+ * Receives reports of damage that would prevent a node from starting. During startup the handler throws at the first
+ * report, while the offline store check collects all of them.
  */
 @FunctionalInterface
 public interface DamageHandler {
-    /** The handler for a start, which throws at the first report. */
+    /** The handler for node startup, which throws at the first report. */
     DamageHandler REFUSED = (file, offset, what) -> {
         throw new DamagedException(file, offset, what);
     };

@@ -7,9 +7,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small file with two slots of three numbers, each slot in its own sector. A write overwrites the older slot, so one
- * slot is always valid and a write needs no free disk space. The values only grow, compared number by number, so the
- * greater slot is the current one. Calls may come from any thread, one at a time.
+ * A small file that stores three numbers and survives a torn write. It has two slots for them, each in its own sector.
+ * A write overwrites the older slot, so one slot is always valid and a write needs no free disk space. Each write
+ * stores greater numbers, in lexicographic order, so the greater slot is the current one. Calls may come from any
+ * thread, one at a time.
  */
 public final class DualSlotFile {
     private static final long MAGIC = 0x4a554d504d51_4e32L; // "JUMPMQN2"

@@ -44,8 +44,8 @@ public record Manifest(long first, long last, long snapshotBytes) {
     }
 
     /**
-     * Writes the manifest again as it reads now. A start calls this before it deletes the files that the manifest does not name: the
-     * last process may have left the manifest only in the page cache.
+     * Reads the manifest and writes it back durably. Startup calls this before it deletes the files that the manifest
+     * does not list, because the previous process may have left the manifest only in the page cache.
      */
     public static void rewrite(Disk disk) throws IOException {
         Manifest found = read(disk);

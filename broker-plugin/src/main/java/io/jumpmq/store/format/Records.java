@@ -77,13 +77,19 @@ public final class Records {
     /** As {@link #DECIDING}, for the last or only record of a decision. */
     public static final byte DECIDED = 13;
 
-    /** Cancels the preceding decision, which could not be applied. */
+    /**
+     * In the catalog's journal: cancels the changes of the preceding {@link #DECIDED} record and its parts, which could
+     * not be applied.
+     */
     public static final byte RETRACTED = 14;
 
     /** The first record of each Raft log file: the identity of its node, {@code long, long}. */
     public static final byte OWNER = 15;
 
-    /** The node's role in the Raft group: {@code bytes}, in the engine's encoding, as in the following types. */
+    /**
+     * The node's own endpoint and voting status in the Raft group: {@code bytes}. Here and in the following Raft
+     * records, {@code bytes} is a serialized MicroRaft object.
+     */
     public static final byte PARTICIPANT = 16;
 
     /** The founding members of the Raft group: {@code bytes}. */
@@ -101,10 +107,15 @@ public final class Records {
     /** Truncates the Raft log from {@code long log index} on. */
     public static final byte GIVEN_UP = 21;
 
-    /** An elastic queue's assignment table, which replaces the previous one: {@code long queue, bytes}. */
+    /**
+     * An elastic queue's assignment of buckets to members, which replaces the previous one: {@code long queue, bytes}.
+     */
     public static final byte TABLE = 22;
 
-    /** A replica's progress, which replaces the previous record: {@code long queue, long epoch, long step}. */
+    /**
+     * How far a replica has caught up, which replaces the previous such record: {@code long queue, long epoch, long
+     * step}. These are the leader epoch, and a counter of the turns in which that leader wrote to the queue's log.
+     */
     public static final byte PROGRESS = 23;
 
     public static final byte PERSISTENT = 1;
@@ -112,7 +123,7 @@ public final class Records {
     /** A flag of a damaged message: its bucket follows. */
     private static final byte DAMAGED_BUCKETED = 2;
 
-    /** A flag of a damaged message: it held a queue's own state, and not a client's message. */
+    /** A flag of a damaged message: the record held a queue's internal state, and not a client's message. */
     private static final byte DAMAGED_STATE = 4;
 
     /** A flag in a message's state field, in a bit that {@link DeliveryState} does not use: a stamp follows. */
@@ -130,7 +141,7 @@ public final class Records {
     /** The offset in a message's payload of the stamp, or of the next field if there is no stamp. */
     private static final int STAMP_AT = STATE_AT + Integer.BYTES;
 
-    /** The position of the message format in the flags. */
+    /** The bit offset of the message format number within the flags byte. */
     private static final int FORMAT_SHIFT = 1;
 
     /** The size of a message's payload without its four variable parts. */
@@ -417,7 +428,9 @@ public final class Records {
         };
     }
 
-    /** Decodes the changes in one record of a decision; null if the record is malformed. */
+    /**
+     * Decodes the catalog changes in a {@link #DECIDING} or {@link #DECIDED} record; null if the record is malformed.
+     */
     public static @Nullable List<Change> changes(ByteBuffer in, int at, int length) {
         List<Change> changes = new ArrayList<>();
         int end = at + length;

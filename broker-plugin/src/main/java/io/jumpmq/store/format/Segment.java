@@ -13,7 +13,7 @@ public final class Segment {
 
     private static final long MAGIC = 0x4a554d504d51_4d31L; // "JUMPMQM1"
 
-    /** Version 1 had neither manifests nor flush watermarks. */
+    /** The oldest file format that can still be read. Version 1 had neither manifests nor flush watermarks. */
     private static final int OLDEST_VERSION = 1;
 
     /** Version 3 added assignment tables, and gave messages stamps, buckets and a flag for annotations. */

@@ -86,7 +86,7 @@ public final class SegmentScan {
         return length;
     }
 
-    /** The size of the record with its envelope and padding. */
+    /** The size of the record, including its length field, checksum and padding. */
     public int size() {
         return Records.padded(Records.ENVELOPE + length);
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The latest assignment table (bucket to member) of each elastic queue, in memory and as a record in the log.
  *
- * <p>The order of messages never depends on a table, so nothing waits for one. On a full disk a table stays in memory
- * until there is space, and it does not keep a segment from being deleted.
+ * <p>Losing a table cannot reorder messages, so nothing waits until one is written. On a full disk a table stays in
+ * memory until there is space, and it does not keep a segment from being deleted.
  */
 public final class AssignmentTables {
     private final Map<Long, byte[]> tables = new HashMap<>();

@@ -25,8 +25,8 @@ final class Compaction {
     private final long segmentBytes;
 
     /**
-     * The number of the active segment when reading the oldest one failed. The read is retried once the next segment is
-     * active.
+     * The number of the segment that was being written to when a read of the oldest segment failed. The read is retried
+     * once writing has moved on to a new segment.
      */
     private long unreadable;
 
@@ -71,7 +71,7 @@ final class Compaction {
             }
             carry(oldest);
         } else if (segments.diskBytes() <= 2 * rewritten) {
-            return null; // Rewriting tables and progress records would use as much space as it frees.
+            return null; // Copying the remaining records would use as much space as it frees.
         }
         if (oldest.liveBytes() > 0 || !isFlushedAsEmpty(oldest)) {
             return null;
@@ -82,8 +82,9 @@ final class Compaction {
     }
 
     /**
-     * Whether the records that made a segment obsolete are flushed: copied and replaced messages, rewritten tables and
-     * progress, and range deletions. It first rewrites the tables and progress records that the segment still holds.
+     * Whether a segment without live messages can be deleted safely. That requires a flush of the records that emptied
+     * it: copied and replaced messages, and range deletions. Any assignment tables and replica progress that the
+     * segment still holds are first copied to the end of the log, and must be flushed too.
      */
     private boolean isFlushedAsEmpty(Segment oldest) throws IOException {
         if (emptied == null || emptyThrough < oldest.number) {

@@ -7,10 +7,10 @@ import io.jumpmq.broker.queue.stored.Priorities;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message's state in four bytes. The lower bits hold its {@linkplain Inventory#state delivery count and dead-letter
- * reason}, and one more bit says that it was annotated. The two highest bits, called the mark, say whether a quorum
- * queue treats its priority as high, so that a start need not read the message. The mark is zero in requeue records,
- * and in messages that earlier releases wrote.
+ * Encodes a message's state in four bytes. The lower bits hold its {@linkplain Inventory#state delivery count and
+ * dead-letter reason}, and one more bit says that a consumer has changed its annotations. The two highest bits, called
+ * the mark, say whether a quorum queue treats its priority as high, so that startup need not read the message. The mark
+ * is zero in requeue records, and in messages that earlier releases wrote.
  */
 public final class DeliveryState {
     static final int ANNOTATED = 1 << 29;

@@ -18,7 +18,10 @@ final class FlushProgress {
         this.watermark = watermark;
     }
 
-    /** Records a flushed commit, unless a later one is already recorded. Thread-safe. */
+    /**
+     * Records that the log is flushed up to this commit's offset, unless a later offset is already recorded.
+     * Thread-safe.
+     */
     synchronized void flushed(Commit commit) throws IOException {
         if (covers(commit)) {
             return;

@@ -64,7 +64,8 @@ final class IndexBlock {
     private int end;
 
     /**
-     * The block will be packed when the index has counted this many additions and removals; 0 if no packing is planned.
+     * The block will be packed when its {@link QueueIndex}'s running count of added and removed messages reaches this
+     * value; 0 if no packing is planned.
      */
     long packAt;
 
@@ -239,8 +240,8 @@ final class IndexBlock {
     }
 
     /**
-     * Adds each run of consecutive messages to a census with one call. A failover waits for this code, usually before
-     * the JIT has compiled it.
+     * Adds each run of messages at consecutive positions to a {@link Census} with one call. This shortens a failover,
+     * which has to count all messages, usually before the JIT has compiled this code.
      */
     void countRuns(Census census) {
         int slot = 0;
@@ -258,7 +259,7 @@ final class IndexBlock {
         }
     }
 
-    // The fields of a slot.
+    // Accessors for the fields of a slot.
 
     /** Sets the location and sizes of a message's record, and keeps the slot's other fields. */
     void locate(int slot, long place, int size, int bodyBytes) {

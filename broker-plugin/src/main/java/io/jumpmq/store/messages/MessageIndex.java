@@ -55,7 +55,7 @@ public final class MessageIndex {
         return tables;
     }
 
-    /** The progress of this node's replicas of quorum queues. */
+    /** How far each of this node's replicas of quorum queues has caught up with its leader. */
     public ReplicaProgress progress() {
         return progress;
     }
@@ -85,7 +85,7 @@ public final class MessageIndex {
         return census.result(stoppedInOrder ? (index == null ? -1 : index.seen) : Long.MAX_VALUE, tables.get(queue));
     }
 
-    /** The positions of a queue, together with messages that are not written yet. */
+    /** Lists the positions of a queue's stored messages, including the given ones that are not written yet. */
     public Inventory inventory(long queue, Map<Long, Stored> unwritten) {
         Set<Long> unreadable = new HashSet<>(quarantine.positions(queue));
         unreadable.removeAll(unwritten.keySet());
@@ -107,7 +107,10 @@ public final class MessageIndex {
         left.values().forEach(census::add);
     }
 
-    /** Reads the messages whose priority a queue's settings require and the index does not know. */
+    /**
+     * Reads messages from disk to learn their priorities, if the queue orders by priority and the index does not have
+     * them.
+     */
     public void readPriorities(long queue, QueueSettings settings, SlotReader reader) {
         List<Slot> slots = withoutPriority(queue, settings, 0);
         while (!slots.isEmpty()) {
@@ -116,7 +119,10 @@ public final class MessageIndex {
         }
     }
 
-    /** The next messages whose priority a queue's settings require and the index does not know. */
+    /**
+     * Locates the next messages that must be read to learn their priorities, because the queue orders by priority and
+     * the index does not have them.
+     */
     public List<Slot> withoutPriority(long queue, QueueSettings settings, long from) {
         QueueIndex index = queues.get(queue);
         boolean needsMarks = settings.quorum() && index != null && (from > 0 || index.hasUnmarked());

@@ -137,8 +137,8 @@ public final class MessageSegments {
     // Writing.
 
     /**
-     * Writes the deletions that must precede a message, and returns whether the message fits into space that is already
-     * allocated.
+     * Prepares to append a message, and returns whether it fits into space that is already allocated. Pending deletions
+     * that recovery could mistakenly apply to the message are written first.
      */
     public boolean makeRoom(long queue, Stored message) throws IOException {
         if (notes.precede(queue, message.position())) {
@@ -171,13 +171,19 @@ public final class MessageSegments {
         }
     }
 
-    /** Replaces a queue's assignment table. The next {@link #write} that has space for the table writes it. */
+    /**
+     * Replaces an elastic queue's assignment of buckets to members. The next {@link #write} that has space for the
+     * table writes it.
+     */
     public void saveTable(long queue, byte[] table) {
         index.of(queue); // Registers the queue, so that deleting it deletes the table.
         index.tables().save(queue, table);
     }
 
-    /** Replaces a replica's progress. It is written after the pending deletions and state changes. */
+    /**
+     * Records how far a replica has caught up with its leader. The record is written after the pending deletions and
+     * state changes.
+     */
     public void saveProgress(long queue, Progress reached) {
         index.of(queue); // Registers the queue, so that deleting it deletes the progress.
         index.progress().save(queue, reached);
@@ -307,7 +313,7 @@ public final class MessageSegments {
                 maxBytes);
     }
 
-    /** As {@link #find}, for messages of all priorities and for state records. */
+    /** As {@link #find}, for messages of all priorities and for the records that hold a queue's internal state. */
     public List<Slot> findAll(long queue, long from, int maxMessages, int maxBytes) {
         return index.find(queue, from, (mark, priority, isExact) -> true, maxMessages, maxBytes);
     }
@@ -332,7 +338,7 @@ public final class MessageSegments {
         }
     }
 
-    /** Writes the summary of a sealed segment. Any thread may call this. */
+    /** Writes the {@link SegmentSummary} of a full segment. Any thread may call this. */
     public void writeSummary(Segment sealed) throws IOException {
         disk.replace(
                 SegmentSummary.name(sealed.number),

@@ -61,7 +61,10 @@ final class PendingNotes {
         return !(messages.isEmpty() && queues.isEmpty() && ranges.isEmpty() && states.isEmpty());
     }
 
-    /** Whether deletions must be written before this message, because recovery would otherwise apply them to it. */
+    /**
+     * Whether pending deletions must be written before a message is appended at this position. If they followed it in
+     * the log, recovery could delete the new message.
+     */
     boolean precede(long queue, long position) {
         Positions deleted = messages.isEmpty() ? null : messages.get(queue);
         return !ranges.isEmpty() || (deleted != null && deleted.highest >= position);

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The locations of one queue's messages, by position. Each entry takes 16 bytes, and 2 more with a bucket.
  *
- * <p>An empty block is removed. A block that is only sparse, for example because one member of an elastic queue has a
- * backlog, is packed after a delay. A queue that is consumed in order empties its blocks before that, and so never pays
- * for packing.
+ * <p>The entries are kept in {@link IndexBlock}s, and an empty block is removed. A block that is only sparse, for
+ * example because one member of an elastic queue has a backlog, is packed after a delay, which frees its unused slots.
+ * A queue that is consumed in order empties its blocks before that, and so never pays for packing.
  */
 public final class QueueIndex {
     /** The location of a message that does not exist. */
@@ -47,8 +47,8 @@ public final class QueueIndex {
     long seen = -1;
 
     /**
-     * Selects messages by their {@linkplain DeliveryState#mark mark}, their priority, and whether that priority is
-     * exact.
+     * Selects messages by their {@linkplain DeliveryState#mark mark}, their priority, and whether that priority was
+     * read from the header or only inferred from the mark.
      */
     @FunctionalInterface
     interface Filter {
@@ -72,7 +72,7 @@ public final class QueueIndex {
         return count;
     }
 
-    /** As {@link #count}, without the state records. It visits every entry. */
+    /** As {@link #count}, without the records that hold the queue's internal state. It visits every entry. */
     public long countMessages() {
         long[] messages = {0};
         visitSlots(0, (block, slot, position) -> {
@@ -297,7 +297,7 @@ public final class QueueIndex {
      *
      * @param unwritten messages that take precedence over written ones at the same position; each is removed from the
      *     map as it is counted, so only those after the last written message remain
-     * @param unreadable positions that must not be part of a run
+     * @param unreadable the positions of damaged messages, which must be counted one by one
      */
     void count(Census census, NavigableMap<Long, Stored> unwritten, Set<Long> unreadable) {
         Set<Long> special = new HashSet<>();

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The last {@link Progress} of each replica, in memory and as a record in the log. */
+/**
+ * How far each local replica has caught up with its leader. The latest {@link Progress} is kept in memory, and as a
+ * record in the log.
+ */
 public final class ReplicaProgress {
     private static final int SIZE = Records.size(3);
 
@@ -81,7 +84,7 @@ public final class ReplicaProgress {
         }
     }
 
-    /** Rewrites the records that are in this segment or an earlier one. */
+    /** Copies the progress records that are in this segment or an earlier one to the end of the log. */
     void carry(long lastSegment, SegmentWriter writer) throws IOException {
         entries.forEach((queue, entry) -> {
             if (entry.segment <= lastSegment) {

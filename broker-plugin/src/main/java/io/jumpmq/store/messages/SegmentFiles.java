@@ -164,7 +164,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             deleteDiscarded();
             usable = disk.usableBytes();
         }
-        if (usable < size) { // Check first: a failed attempt would use up space that others need.
+        if (usable < size) { // A failed attempt would briefly use up the remaining space.
             throw new NotWrittenException("messages/" + name, size, usable);
         }
         if (discarded != null) {
@@ -243,7 +243,7 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
             }
             chores.execute(this::measure);
             if (noRoom && !preparing) {
-                prepareNext(segmentBytes); // Publishers are blocked, so no write would request the file.
+                prepareNext(segmentBytes); // Blocked publishers cause no write that would request it.
             }
         }
     }

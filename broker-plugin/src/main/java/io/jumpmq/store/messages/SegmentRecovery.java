@@ -18,8 +18,8 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 
 /**
- * Reads the files of the message log and rebuilds its index. No file changes before {@link #settle}, so a start and an
- * inspection see the same state.
+ * Reads the files of the message log and rebuilds its index. No file changes before {@link #settle}, so node startup
+ * and the offline store check see the same state.
  */
 public final class SegmentRecovery {
     private static final int COPY_BYTES = 1 << 20;
@@ -38,7 +38,7 @@ public final class SegmentRecovery {
     private boolean isAdopted;
     private Watermark flushed = Watermark.NOTHING;
 
-    /** The offset of the first record of the last segment that the watermark does not cover. */
+    /** The offset in the last segment of the first record that is not known to be flushed. */
     private long tailStart = Segment.HEAD_BYTES;
 
     private SegmentRecovery(Disk disk, MessageSegments log, DamageHandler damage) throws IOException {
@@ -229,7 +229,8 @@ public final class SegmentRecovery {
         } catch (BufferUnderflowException e) {
             damage.found(name, 0, "invalid segment summary; it is safe to delete this file");
         }
-        // Drop the summary that Filling has rebuilt in memory; keeping it would double the memory of a backlog.
+        // Reading the segment has rebuilt its summary in memory. Drop that copy, which would double the memory that a
+        // backlog needs.
         segment.summary.take();
         return true;
     }
@@ -306,8 +307,8 @@ public final class SegmentRecovery {
     }
 
     /**
-     * Checks that the records are still valid, because the cache may have dropped such pages between the first read and
-     * the copy.
+     * Checks that the rewritten records are still valid. After a failed flush, Linux may have evicted their unwritten
+     * pages between recovery's read and the rewrite.
      */
     private void requireTail(Segment last, long end) throws IOException {
         SegmentScan scan = new SegmentScan(last.file, last.number, tailStart, end);

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A small file beside a sealed segment that lets a restart rebuild the index without reading the segment. A missing or
- * corrupt summary is rebuilt from the segment. The file has one step per record, then the segment's number and end, and
- * a CRC-32C.
+ * A small file beside a sealed (full) segment that lets a restart rebuild the index without reading the segment. A
+ * missing or corrupt summary is rebuilt from the segment. The file has one short entry per record, then the segment's
+ * number and end offset, and a CRC-32C.
  */
 public final class SegmentSummary {
     public static final String SUFFIX = ".sum";
 
-    /** Receives each step, in order. */
+    /** Receives each entry of a summary, in order. */
     interface Reader {
         void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket);
 
@@ -179,7 +179,7 @@ public final class SegmentSummary {
         return messages.values();
     }
 
-    /** Reads the steps of a summary that {@linkplain #isWhole is intact}. */
+    /** Reads the entries of a summary that {@linkplain #isWhole is intact}. */
     static void read(ByteBuffer file, Reader reader) {
         ByteBuffer in = file.duplicate().limit(file.limit() - TRAILER);
         while (in.hasRemaining()) {

@@ -20,8 +20,8 @@ final class SegmentWriter {
     private static final int RESERVED_SHARE = 16;
 
     /**
-     * A range deletion must be written before its segments are deleted, or a crash could keep a part of the range. So
-     * the last quarter of the reserve is kept for range deletions.
+     * One part in this many of a segment's reserve is kept for deletions of position ranges. Such a deletion must be
+     * written before the segments that it empties are deleted, or a crash could bring back only a part of the range.
      */
     private static final int RANGE_SHARE = 4;
 

@@ -34,7 +34,10 @@ public final class SlotReader {
     // Allocated lazily, because most brokers never read a message back.
     private ByteBuffer window = ByteBuffer.allocate(0);
 
-    /** Creates a reader for state records and messages in these formats. Other messages count as unreadable. */
+    /**
+     * Creates a reader for messages in these formats, and for the records that hold a queue's internal state. Other
+     * messages count as unreadable.
+     */
     public SlotReader(List<MessageFormat> formats) {
         this.formats = Stream.concat(formats.stream(), Stream.of(StateFormat.INSTANCE))
                 .collect(Collectors.toUnmodifiableMap(MessageFormat::number, format -> format));

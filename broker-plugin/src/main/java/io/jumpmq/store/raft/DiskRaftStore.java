@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's Raft state in one file: its vote, its snapshot and the log entries after it. Each new snapshot begins a new
- * file with the state that is still needed. The Raft engine calls this class on its own thread.
+ * file with the state that is still needed. MicroRaft calls this class on its own thread.
  *
  * <p>A failed call shuts the node down.
  */
@@ -54,10 +54,10 @@ public final class DiskRaftStore implements RaftStore {
     private final DualSlotFile watermark;
     private final RestoreMark restoreMark;
 
-    /** The last payload of each record type for which only the last one counts. */
+    /** The current payload of each record type, such as the vote, whose newest record replaces all earlier ones. */
     private final TreeMap<Byte, byte[]> latest;
 
-    /** The entries after the snapshot. The engine holds the same objects. */
+    /** The entries after the snapshot. MicroRaft holds the same objects, so this map costs little memory. */
     private final TreeMap<Long, LogEntry> entries = new TreeMap<>();
 
     /** The parts of snapshots that are not flushed yet, by log index and part number. */
@@ -181,7 +181,10 @@ public final class DiskRaftStore implements RaftStore {
                 .build();
     }
 
-    /** Takes the node's voting status from the snapshot, because the engine cannot start if the two disagree. */
+    /**
+     * Returns the stored endpoint with the voting status that the snapshot gives it, because MicroRaft cannot start if
+     * the two disagree.
+     */
     private static RaftEndpointPersistentState participant(
             RaftEndpointPersistentState written, @Nullable SnapshotEntry snapshot) {
         if (snapshot == null) {
@@ -194,14 +197,14 @@ public final class DiskRaftStore implements RaftStore {
                 .build();
     }
 
-    /** Whether the log is a copy that may lack later entries and votes. */
+    /** Whether the log was restored from a backup, and so may lack later entries and votes. */
     public boolean isFromBackup() {
         return restoreMark.isSet();
     }
 
     /**
-     * Clears the backup mark once the log has caught up. If the disk is full, the mark stays, and the next start treats
-     * the log as a copy again.
+     * Removes the {@link RestoreMark} once the log has caught up with the cluster. If the disk is full, the mark stays,
+     * and the next start again treats the log as restored from a backup.
      */
     public void caughtUp() {
         try {
@@ -249,7 +252,7 @@ public final class DiskRaftStore implements RaftStore {
         }
     }
 
-    // The calls of the Raft engine.
+    // The methods that MicroRaft calls.
 
     @Override
     public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState endpoint) throws IOException {
@@ -270,8 +273,8 @@ public final class DiskRaftStore implements RaftStore {
     }
 
     /**
-     * Durably replaces the record of one type, such as the vote. The watermark is flushed too, so that damage to the
-     * record cannot look like a torn write.
+     * Durably replaces the record of one type, such as the vote. The {@link Watermark} file is flushed too, so that
+     * damage to the record cannot look like a torn write.
      */
     private void put(byte[] payload) throws IOException {
         run(() -> {
@@ -306,8 +309,8 @@ public final class DiskRaftStore implements RaftStore {
     }
 
     /**
-     * Truncates the log. Entries up to the snapshot's index are skipped: the engine names them when it installs a
-     * snapshot, but they are gone already.
+     * Deletes the entries from this index on. Entries up to the snapshot's index are skipped: MicroRaft asks to delete
+     * them when it installs a snapshot, but they are gone already.
      */
     @Override
     public void truncateLogEntriesFrom(long index) throws IOException {
@@ -395,7 +398,7 @@ public final class DiskRaftStore implements RaftStore {
         snapshotIndex = first.getIndex();
         LogEntry replaced = entries.get(snapshotIndex);
         if (replaced != null && replaced.getTerm() != first.getTerm()) {
-            entries.clear(); // They conflict with the snapshot, and a crash may come before the engine truncates them.
+            entries.clear(); // They conflict with the snapshot, and MicroRaft may not delete them before a crash.
         }
         entries.headMap(snapshotIndex, true).clear();
         RaftLogFile before = log;

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * One generation of the Raft log. The file is preallocated with zeros after its last record, so that a write that must
- * not fail, such as a vote, succeeds on a full disk.
+ * One file of the Raft log, which is used until the next snapshot. The file is preallocated with zeros after its last
+ * record, so that a write that must not fail, such as a vote, succeeds on a full disk.
  */
 final class RaftLogFile implements AutoCloseable {
 

@@ -27,11 +27,11 @@ public final class RaftRecovery {
     private final DamageHandler damage;
     private final Found found = new Found();
 
-    /** The recovered state, in the engine's own encoding. */
+    /** The recovered state, with MicroRaft's objects still serialized. */
     public static final class Found {
         long generation;
 
-        /** The last payload of each record type for which only the last one counts. */
+        /** The current payload of each record type, such as the vote, whose newest record replaces all earlier ones. */
         final TreeMap<Byte, byte[]> latest = new TreeMap<>();
 
         /** The snapshot's log index; 0 if there is no snapshot. */
@@ -43,7 +43,7 @@ public final class RaftRecovery {
         /** The entries after the snapshot. */
         final TreeMap<Long, byte[]> entries = new TreeMap<>();
 
-        /** 0 if nothing was recorded yet. */
+        /** The number of the current log file; 0 if nothing was recorded yet. */
         public long generation() {
             return generation;
         }

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A marker file that says that the Raft log is a copy and may lack later entries and votes. It stays until the node has
- * caught up.
+ * A marker file that says that the Raft log was restored from a backup, and may lack later entries and votes. It stays
+ * until the node has caught up with its cluster.
  */
 public final class RestoreMark extends MarkFile {
     public static final String NAME = "restored";

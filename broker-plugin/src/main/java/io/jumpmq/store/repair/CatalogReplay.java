@@ -38,7 +38,7 @@ final class CatalogReplay {
         }
     }
 
-    /** The catalog without the refused changes. */
+    /** The catalog that results from the changes that could be applied. */
     Catalog catalog() {
         return catalog;
     }

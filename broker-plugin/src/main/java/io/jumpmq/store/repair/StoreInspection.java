@@ -31,8 +31,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects a data directory that no server is using. It reports the contents, any damage, and how a start would react
- * to that damage. It reads the files as a start does, and then also the records that a start skips.
+ * Inspects a data directory that no server is using. It reports the contents, any damage, and how a starting node would
+ * react to that damage. It reads the files as startup does, and then also the records that startup skips.
  */
 public final class StoreInspection implements AutoCloseable {
     /** The most bytes of a damaged record that are examined. */
@@ -50,7 +50,7 @@ public final class StoreInspection implements AutoCloseable {
         this.messages = disks.messages();
     }
 
-    /** How a start reacts to a piece of damage. */
+    /** How a starting node reacts to a piece of damage. */
     public enum Effect {
         /** The server refuses to start. */
         REFUSED,
@@ -170,9 +170,9 @@ public final class StoreInspection implements AutoCloseable {
     }
 
     /**
-     * Marks the directory as a copy, as a backup is marked.
+     * Marks the directory as restored from a backup, so that the node knows that its Raft log may be out of date.
      *
-     * @return false if it is a standalone node's, which needs no mark
+     * @return false if the directory belongs to a standalone node, which needs no mark
      */
     public boolean markRestored() throws IOException {
         boolean isMember = disks.consensus().list().contains(Manifest.NAME);
@@ -279,8 +279,8 @@ public final class StoreInspection implements AutoCloseable {
         /**
          * Passes a file's records to the reader.
          *
-         * @param summed the segment, if a start reads only its summary; null if recovery has read the file and already
-         *     reported its damage
+         * @param summed the segment, if recovery has read only its summary file; null if recovery has read the file
+         *     itself and already reported its damage
          */
         private void walk(String directory, String name, long number, long end, @Nullable Segment summed)
                 throws IOException {
@@ -331,7 +331,7 @@ public final class StoreInspection implements AutoCloseable {
             }
         }
 
-        /** Reports a corrupt range of a segment that a start would not read. */
+        /** Reports a corrupt range in a segment that startup would not read, because the segment has a summary file. */
         private void findDamage(String path, Segment segment, long from, long to) {
             List<DamagedMessage> lost = log.index().messagesIn(segment, from, to);
             for (DamagedMessage message : lost) {

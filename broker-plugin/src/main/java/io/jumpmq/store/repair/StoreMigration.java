@@ -15,8 +15,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Converts a directory of an earlier format. The catalog's snapshot gives the directory its version; message segments stay as they
- * are, because each format extends the one before.
+ * Upgrades a data directory from an earlier format. The version of the catalog's snapshot counts as the directory's
+ * version, so the catalog is rewritten. Message segments stay as they are, because each format extends the one before.
  */
 final class StoreMigration {
     private final StoreDisks disks;
@@ -83,8 +83,8 @@ final class StoreMigration {
     }
 
     /**
-     * Converts the directory. It may be interrupted and run again. It does not count as a start, so the redelivered
-     * flags stay exact after a clean shutdown.
+     * Converts the directory. It may be interrupted and run again. It keeps the record of a clean shutdown, so the next
+     * start marks only delivered messages as redelivered.
      */
     void run() throws IOException {
         found.messages().adopt();

@@ -38,7 +38,10 @@ import org.jspecify.annotations.Nullable;
  * interrupted at any point and run again.
  */
 final class StoreRepair {
-    /** A small step is enough, because the next start creates a new journal. */
+    /**
+     * The preallocated space of a repaired catalog's journal. Little is needed, because the next start creates a new
+     * journal.
+     */
     private static final long JOURNAL_STEP = 4096;
 
     private final StoreDisks disks;
@@ -65,7 +68,7 @@ final class StoreRepair {
                 .toList();
         boolean isMember = found.catalog().isShared() || !found.consensus().isNew();
         if (isMember && segments.size() == findings.size() && !hasLostDeclarations()) {
-            // Set the mark first, because it is the only evidence of the loss once the segments are repaired.
+            // Set the LostDataMark first, because nothing else shows that data was lost once the segments are repaired.
             LostDataMark.set(disks.catalog());
             rewriteCatalog(disks.catalog(), found);
             messages(segments);
@@ -81,7 +84,10 @@ final class StoreRepair {
                 : catalog(found.catalog().changes(), found.catalog().incarnation());
     }
 
-    /** Whether flushed messages belong to a queue that is newer than the catalog. Older unknown queues were deleted. */
+    /**
+     * Whether the catalog has lost a queue's declaration: flushed messages belong to a queue id above the highest that
+     * it knows. An unknown lower id belongs to a deleted queue.
+     */
     private boolean hasLostDeclarations() {
         long highest = new CatalogReplay(found.catalog().changes()).catalog().highestQueueId();
         return messagesOfUnknown().stream()
@@ -91,7 +97,10 @@ final class StoreRepair {
                         first != null && first.compareTo(found.messages().flushed()) < 0);
     }
 
-    /** Begins a generation with exactly the changes that were found. The next start deletes the messages of other queues. */
+    /**
+     * Writes the recovered catalog, unchanged, as a new snapshot. The next start deletes the messages of queues that
+     * are not in it.
+     */
     static void rewriteCatalog(Disk disk, StoreRecovery found) throws IOException {
         CatalogJournal journal = CatalogJournal.open(disk, found.catalog(), JOURNAL_STEP);
         try {
@@ -102,7 +111,7 @@ final class StoreRepair {
         }
     }
 
-    /** The ids that have messages, but no queue in this catalog. */
+    /** The queue ids that have messages in the log, but are not in this catalog. */
     private static Set<Long> queuesBeyond(StoreRecovery found, List<Change> catalog) {
         Set<Long> beyond = new HashSet<>(found.messages().log().index().queues());
         beyond.removeAll(SiteIds.in(catalog));
@@ -190,8 +199,9 @@ final class StoreRepair {
     }
 
     /**
-     * Turns a node that has lost part of its catalog or Raft log into a new standalone node, because its cluster relies
-     * on the lost data. The node keeps its queues and replicas.
+     * Turns a cluster member that has lost part of its catalog or Raft log into a standalone node with a new identity.
+     * It cannot safely remain a member, because its peers assume that it still has that data. The node keeps its queues
+     * and replicas.
      */
     private List<Finding> catalogAlone() throws IOException {
         disks.catalog().delete(LostDataMark.NAME);
@@ -271,7 +281,10 @@ final class StoreRepair {
                 placed.vhost(), placed.name(), isHere ? new QueueSite(Incarnation.UNKNOWN, site.id()) : site, null);
     }
 
-    /** Begins a generation with the changes that still apply. Messages of an unknown queue get a queue of their own. */
+    /**
+     * Writes a new snapshot from the changes that can still be applied. A queue is created for each queue id that has
+     * messages but no declaration.
+     */
     private List<Finding> catalog(List<Recorded> changes, @Nullable Incarnation incarnation) throws IOException {
         CatalogReplay replay = new CatalogReplay(changes);
         List<Finding> told = new ArrayList<>();

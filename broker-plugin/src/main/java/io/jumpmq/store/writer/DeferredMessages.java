@@ -23,10 +23,12 @@ final class DeferredMessages {
 
     sealed interface Step {}
 
-    /** An action to run once all earlier steps are flushed. */
+    /** An action to run once all earlier entries of the list are flushed. */
     record Barrier(Runnable action) implements Step {}
 
-    /** The progress of replicas, which is saved once all earlier steps are written. */
+    /**
+     * How far replicas have caught up with their leaders. It is saved once all earlier entries of the list are written.
+     */
     record Reached(Map<QueueLog, Progress> progress) implements Step {}
 
     /** A message that waits for disk space. */
@@ -34,7 +36,7 @@ final class DeferredMessages {
         final QueueLog log;
         final long position;
 
-        /** The size that it added to the unflushed bytes. */
+        /** The size that this message added to the store's count of unflushed bytes. */
         final int footprint;
 
         /**
@@ -103,7 +105,7 @@ final class DeferredMessages {
         return deferred == null ? null : deferred.message;
     }
 
-    /** The first step. The list must not be empty. */
+    /** The first entry of the list, which must not be empty. */
     Step first() {
         return steps.element();
     }

@@ -95,7 +95,10 @@ public final class DiskMessageStore implements MessageStore {
         writer.ask(request);
     }
 
-    /** Logs the messages that were quarantined before this start, and the tables that it could not read. */
+    /**
+     * Logs the messages that were quarantined before this start, and the elastic queues' assignment tables that were
+     * unreadable.
+     */
     public void logQuarantined() {
         for (DamagedMessage message : segments.index().quarantine().news()) {
             LOG.warn(
@@ -232,7 +235,7 @@ public final class DiskMessageStore implements MessageStore {
         maintenance.limitDisk(bytes);
     }
 
-    /** The store has failed, so {@link #shutDown} must not wait for the last flush. */
+    /** Notes that the store has failed, so that {@link #shutDown} does not wait for the last flush. */
     public void failed() {
         stopped.countDown();
     }

@@ -34,7 +34,9 @@ record LogReader(
         boolean stopsAtDamage,
         StoreCounters counters,
         Consumer<WriteRound.Request> writer) {
-    /** Some messages of a queue: those on disk, and those that are deferred. */
+    /**
+     * The messages that were selected for a read: those on disk, and those that still wait in memory for disk space.
+     */
     private record Found(List<Slot> slots, List<Stored> deferred) {}
 
     Runnable load(QueueLog log, long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
@@ -75,8 +77,9 @@ record LogReader(
     }
 
     /**
-     * Reads the unknown priorities from a position on, and then answers. It reads in parts, so that other queues are
-     * not delayed.
+     * Summarises a queue's stored messages for the receiver, so that the queue can start. Messages whose priorities are
+     * needed but unknown are read first, from this position on. They are read in parts, so that other queues are not
+     * delayed.
      */
     Runnable recover(QueueLog log, QueueSettings settings, long from, Receiver<Recovered> receiver) {
         List<Slot> unknown = segments.index().withoutPriority(log.queue, settings, from);
@@ -103,7 +106,10 @@ record LogReader(
         return first(slots, waiting, maxMessages, maxBytes);
     }
 
-    /** Chooses the messages for one read: the written or the deferred ones, whichever have the lower positions. */
+    /**
+     * Chooses the messages for one read: either written ones or ones that wait for disk space, whichever have the lower
+     * positions.
+     */
     private static Found first(List<Slot> slots, NavigableMap<Long, Stored> waiting, int maxMessages, int maxBytes) {
         if (waiting.isEmpty()) {
             return new Found(slots, List.of());

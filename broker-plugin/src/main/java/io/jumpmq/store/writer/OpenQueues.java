@@ -29,7 +29,10 @@ final class OpenQueues {
         return logs.get(queue);
     }
 
-    /** The logs that another replica can repair. Only the writing thread may call this. */
+    /**
+     * The logs of replicated queues, whose damaged messages can be restored from another replica. Only the writing
+     * thread may call this.
+     */
     List<QueueLog> replicas() {
         return logs.values().stream().filter(log -> log.isReplica).toList();
     }
@@ -60,7 +63,7 @@ final class OpenQueues {
         deletedLately.add(queue);
     }
 
-    /** Returns the queues whose deletion the current round writes, and clears that list. */
+    /** Returns the queues whose deletion the current {@link WriteRound} writes, and clears that list. */
     List<Long> takeDeleted() {
         List<Long> taken = deletedLately;
         deletedLately = new ArrayList<>();

@@ -26,13 +26,14 @@ final class QueueLog implements ReplicaLog {
     final LogReader reader;
 
     /**
-     * The position up to which the current round makes this queue durable; -1 for no change. Only the writing thread
-     * uses it.
+     * The position up to which the current {@link WriteRound} makes this queue durable; -1 for no change. Only the
+     * writing thread uses it.
      */
     long durableTo = -1;
 
     /**
-     * Whether this log has been compared with another replica, which can repair it. Only the writing thread uses it.
+     * Whether this log is known to belong to a replicated queue, so that a damaged message can be restored from another
+     * replica. Only the writing thread uses it.
      */
     boolean isReplica;
 

@@ -23,7 +23,7 @@ final class ReplicaScan {
 
     private final ArrayDeque<QueueLog> remaining = new ArrayDeque<>();
 
-    /** The next position of the first remaining log. */
+    /** The position at which the scan of the current queue continues. */
     private long from;
 
     private long nextPassAt;
@@ -37,7 +37,7 @@ final class ReplicaScan {
         this.nextStepAt = nowNanos;
     }
 
-    /** Takes a step if one is due. All messages in the index must have been written. */
+    /** Starts reading the next batch of messages, if that is due. All messages in the index must have been written. */
     void run(long nowNanos) {
         if (remaining.isEmpty() && nowNanos - nextPassAt >= 0) {
             nextPassAt = nowNanos + PERIOD_NANOS;

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes written data and notifies those who wait for it. Under load it runs on its own thread, and covers all rounds
- * that have accumulated with one flush. With a flush interval it flushes periodically instead, and confirms do not wait
- * for it.
+ * Flushes written data and notifies those who wait for it. The writing thread passes on its work in rounds (see {@link
+ * WriteRound}). Under load the flusher runs on its own thread, and covers all waiting rounds with one flush. With a
+ * flush interval it flushes periodically instead, and confirms do not wait for it.
  */
 final class StoreFlusher {
     /** The writing thread flushes a round smaller than this itself, if it is otherwise idle. */
@@ -34,7 +34,7 @@ final class StoreFlusher {
 
     private final Thread thread = StoreThread.of(this::run, "flush");
 
-    /** A permit ends the pause between two flushes. */
+    /** Releasing a permit ends the wait for the flush interval early. */
     private final Semaphore hurry = new Semaphore(0);
 
     private volatile boolean isStopping;
@@ -64,7 +64,10 @@ final class StoreFlusher {
         hurry.release();
     }
 
-    /** Whether a pause of the writing thread would make one flush cover more data. */
+    /**
+     * Whether the writing thread should pause briefly to collect more work, because little data waits for the next
+     * flush.
+     */
     boolean coalesces() {
         return every.isZero() && unflushedBytes.get() < LITTLE_BYTES;
     }
@@ -141,8 +144,8 @@ final class StoreFlusher {
     }
 
     /**
-     * Flushes the catalog first, so that no message is durable before its queue. Earlier segments were flushed when
-     * their successors began.
+     * Flushes the catalog's journal and then the newest segment, so that no message is durable before its queue's
+     * declaration. Each earlier segment was flushed when the next one was begun.
      */
     private void flush(List<WriteResult> batch) throws IOException {
         boolean catalog = false;

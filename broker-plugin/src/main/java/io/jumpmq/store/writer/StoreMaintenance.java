@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The housekeeping between write rounds: segment summaries, compaction, damage reports, file checks and the disk alarm.
- * Runs on the writing thread.
+ * The housekeeping that the writing thread does between writes: segment summaries, compaction, damage reports, file
+ * checks and the disk alarm.
  */
 final class StoreMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -67,7 +67,7 @@ final class StoreMaintenance {
         MessageSegments segments = context.segments();
         SegmentFiles files = context.files();
         long now = context.nanoTime().getAsLong();
-        scan.run(now); // Scan before compaction, whose copies would still be unwritten.
+        scan.run(now); // The scan must not meet the unwritten copies that compaction appends.
         Segment sealed = segments.segments().nextSealed();
         while (sealed != null) {
             Segment segment = sealed;

@@ -14,7 +14,10 @@ public final class StoreThread {
         return thread;
     }
 
-    /** Runs one task at a time. An uncaught exception fails the store, because its caller would wait for ever. */
+    /**
+     * Creates an executor that runs one task at a time. An uncaught exception fails the store, because whoever waits
+     * for that task would otherwise wait for ever.
+     */
     public static ExecutorService executor(String what, StoreFailure failure) {
         return Executors.newSingleThreadExecutor(task -> {
             Thread worker = of(task, what);

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the operations that the event loops submit. Each round takes everything that has arrived. Only this class
- * writes to {@link MessageSegments}.
+ * The store's writing thread, which writes the operations that the event loops submit. It works in rounds, each of
+ * which collects all operations that have arrived and writes them together. Only this class writes to {@link
+ * MessageSegments}.
  */
 final class StoreWriter {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.store");
@@ -34,8 +35,9 @@ final class StoreWriter {
     private static final long FULL_BATCH = 1_000;
 
     /**
-     * Records that nothing waits for are written after this time: deletions, paged-out messages, a replica's messages
-     * and the record of the flushed offset. Most of them share the flush of the next confirm.
+     * How long a record may stay unwritten if no client waits for it. Such records are deletions, paged-out messages, a
+     * follower's messages and the record of the flushed offset. Most of them are flushed earlier, together with a
+     * message that needs a confirm.
      */
     private static final long LAZY_MILLIS = 10;
 
@@ -44,7 +46,7 @@ final class StoreWriter {
     /** Once this many bytes are pending, they are written and flushed even if nothing waits for them. */
     private static final long LAZY_BYTES = 256 << 10;
 
-    /** While deletions keep arriving, they are flushed once per this many writes. */
+    /** Writes that no client waits for, such as those of deletions, are flushed after this many at the latest. */
     private static final int WRITES_PER_LAZY_FLUSH = 10;
 
     private final WriterContext context;
@@ -62,7 +64,7 @@ final class StoreWriter {
     /** The current round, which collects operations until it is written. */
     private WriteRound round;
 
-    /** The last write, until the flusher takes it. */
+    /** The last write, until it is passed to the {@link StoreFlusher}. */
     private @Nullable Commit unflushed;
 
     private int unflushedWrites;
@@ -269,7 +271,10 @@ final class StoreWriter {
         pass(true);
     }
 
-    /** Writes the round and begins the next. A read needs only the write, so it starts no flush. */
+    /**
+     * Writes the current round, starts its reads, and begins a new round. Reads alone cause no flush, because written
+     * data can be read before it is flushed.
+     */
     private void pass(boolean flushesAll) throws IOException {
         lazyRounds = 0;
         Commit commit = context.segments().write();

@@ -32,7 +32,7 @@ final class WriteBatch {
     /** The approximate memory that the batch retains. */
     long bytes;
 
-    /** Whether the batch has a request, or a message whose confirm is waiting. */
+    /** Whether someone waits for this batch: it has a request such as a read, or a message that needs a confirm. */
     boolean isAwaited;
 
     /** Creates an empty batch with this initial capacity. */

@@ -7,13 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one write round.
+ * The result of one {@link WriteRound}, which tells the flusher what to flush and whom to notify.
  *
  * @param commit null if nothing was written to the message log
  * @param journal whether the catalog's journal was written to
  * @param logs the queues that had persistent messages in the round
  * @param durableTo for each of those queues, the position up to which the round makes it durable
- * @param recorded the actions to run when the round counts as durable
+ * @param recorded the actions to run when confirms may be sent: after the flush, or after the write if there is a flush
+ *     interval
  * @param flushed the actions to run only after a real flush, even if confirms do not wait for flushes
  * @param deleted the ids of the queues that the round deleted
  * @param bytes the approximate memory that the round retains

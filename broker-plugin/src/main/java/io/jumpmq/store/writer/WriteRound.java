@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write round, which appends the loops' operations to the segments, or defers them on a full disk. Only the writing
- * thread uses it.
+ * A write round: the operations from all event loops that the writing thread collects and then writes together. It
+ * appends them to the segments, or defers them on a full disk. Only the writing thread uses it.
  */
 final class WriteRound {
     private final MessageSegments segments;
@@ -77,7 +77,10 @@ final class WriteRound {
         last = true;
     }
 
-    /** Notes a write to the catalog's journal. The action runs when that write counts as durable. */
+    /**
+     * Notes a write to the catalog's journal. The action runs after the flush or, if there is a flush interval, as soon
+     * as the round is written.
+     */
     void catalogWritten(Runnable action) {
         journal = true;
         recorded.add(action);
@@ -113,8 +116,8 @@ final class WriteRound {
     }
 
     /**
-     * Saves a replica's progress, behind any deferred messages. Progress must not reach the disk before the messages
-     * that it covers.
+     * Saves how far a replica has caught up with its leader. The record waits behind any deferred messages, because it
+     * must not reach the disk before the messages that it covers.
      */
     private void saveProgress(QueueLog log, Progress progress) {
         if (!deferred.isEmpty()) {
@@ -130,7 +133,10 @@ final class WriteRound {
         }
     }
 
-    /** Resumes the deferred steps while there is disk space and the round is smaller than the limit. */
+    /**
+     * Appends the operations that a full disk has deferred, while there is space and the round is smaller than the
+     * limit.
+     */
     void resumeDeferred(long maxBytes) throws IOException {
         while (!deferred.isEmpty() && bytes < maxBytes && resume(deferred.first())) {
             deferred.removeFirst();

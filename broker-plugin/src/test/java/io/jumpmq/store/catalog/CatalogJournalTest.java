@@ -317,7 +317,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void aLongJournalAsksForASnapshot() throws IOException {
+    void aGrowingJournalReportsWhenASnapshotIsDue() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         int declared = 0;
@@ -374,10 +374,10 @@ class CatalogJournalTest {
                 .count();
     }
 
-    /** The decision spans several records, and the power may fail between any two of its sectors. */
+    /** The changes span several records, and the power may fail between any two of their sectors. */
     @Test
     @Tag("slow")
-    void aDecisionIsRecoveredCompletelyOrNotAtAll() throws IOException {
+    void theChangesOfOneRequestAreRecoveredCompletelyOrNotAtAll() throws IOException {
         int whole = 0;
         int none = 0;
         for (int seed = 0; seed < 80; seed++) {
@@ -399,7 +399,7 @@ class CatalogJournalTest {
     }
 
     @Test
-    void aRetractedDecisionIsNotRecovered() throws IOException {
+    void retractedChangesAreNotRecovered() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);
@@ -415,9 +415,8 @@ class CatalogJournalTest {
         assertThat(imported(again)).isZero();
     }
 
-    /** A repair must not retract the preceding decision instead. */
     @Test
-    void retractingADecisionWhoseRecordIsDamagedDoesNotRetractTheOneBefore() throws IOException {
+    void aRetractionOfDamagedChangesDoesNotCancelThePreviousRequestsChanges() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
         fill(subject);
@@ -444,11 +443,11 @@ class CatalogJournalTest {
     }
 
     /**
-     * With the identity of an earlier start or of another directory, the node would never delete its old transient
-     * objects.
+     * The file identifies the node and its incarnation. With one from an earlier start or from another directory, the
+     * node would never delete its old transient objects.
      */
     @Test
-    void anOutdatedOrForeignNodeFileIsDamage() throws IOException {
+    void anIncarnationFileFromAnEarlierStartOrAnotherNodeIsReportedAsDamage() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         new Subject(disk).journal.close();
         byte[] first = disk.content(IncarnationFile.NAME).clone();

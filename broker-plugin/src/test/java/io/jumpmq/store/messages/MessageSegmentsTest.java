@@ -50,7 +50,9 @@ public class MessageSegmentsTest {
         /** Messages whose deletion is not flushed yet, and which may therefore return. */
         final Map<Long, Set<Long>> deletedUnflushed = new HashMap<>();
 
-        /** By queue, the tables that recovery may find: the flushed one, then later ones. */
+        /**
+         * By queue, the assignment tables (bucket to member) that recovery may find: the flushed one, then later ones.
+         */
         final Map<Long, List<String>> tables = new HashMap<>();
 
         List<String> tables(long queue) {
@@ -463,7 +465,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void tablesThatFillSeveralSegmentsAreNotCompactedEndlessly() throws IOException {
+    void assignmentTablesThatFillSeveralSegmentsAreNotCompactedEndlessly() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         MessageSegments log = MessageSegments.open(disk, supply(disk), SEGMENT);
         for (long queue = 1; queue <= 20; queue++) {
@@ -496,7 +498,7 @@ public class MessageSegmentsTest {
     }
 
     @Test
-    void aSegmentStaysUntilTheAnnotatedCopyOfItsLastMessageIsFlushed() throws IOException {
+    void aSegmentIsKeptUntilTheReplacementOfItsLastMessageIsFlushed() throws IOException {
         MessageSegments log = withOneLeftBehind(new SimulatedDisk());
 
         log.append(1, new Stored(0, message("noted"), Long.MAX_VALUE, 0, null));

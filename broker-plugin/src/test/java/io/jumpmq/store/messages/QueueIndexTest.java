@@ -82,7 +82,8 @@ class QueueIndexTest {
     }
 
     /**
-     * Passing an unreadable position makes the index count each message separately, which gives the expected result.
+     * The index counts runs of consecutive messages in one step. Passing an unreadable position makes it count each
+     * message separately instead, which gives the expected result.
      */
     @Test
     void countingRunsAgreesWithCountingEachMessage() {

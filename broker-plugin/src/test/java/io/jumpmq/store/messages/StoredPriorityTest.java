@@ -158,7 +158,7 @@ public class StoredPriorityTest {
     }
 
     @Test
-    void urgentMessagesPassARecoveredBacklogWhichIsNotMarkedAsRedelivered(@TempDir Path data) throws Exception {
+    void highPriorityMessagesOvertakeARecoveredBacklogWithoutMarkingItRedelivered(@TempDir Path data) throws Exception {
         serve(data, channel -> {
             channel.queueDeclare("q", true, false, false, Map.of("x-queue-type", "quorum"));
             publish(channel, "n1 n2 n3 u1 u2 u3");

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The files that hold a node's Raft vote and log. The engine's simulation covers power losses. */
+/**
+ * Tests the files that hold a node's Raft vote and log. Random power losses are covered by the simulation of the Raft
+ * cluster.
+ */
 class DiskRaftStoreTest {
     private static final long RESERVE = 1 << 10;
     private static final NodeId NODE = NodeId.of(1, 2);
@@ -159,7 +162,7 @@ class DiskRaftStoreTest {
     }
 
     @Test
-    void entriesThatConflictWithASnapshotAreDroppedWithItsFlush() throws IOException {
+    void flushingASnapshotDropsTheEntriesThatConflictWithIt() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         append(store, 1, 9, 40);
@@ -251,7 +254,7 @@ class DiskRaftStoreTest {
     }
 
     @Test
-    void aFullDiskRefusesOnlyNewEntries() throws IOException {
+    void aFullDiskRefusesNewEntriesButStillTakesVotesAndSnapshots() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         DiskRaftStore store = begun(disk);
         append(store, 1, 10, 30);

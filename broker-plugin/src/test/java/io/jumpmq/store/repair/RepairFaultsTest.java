@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The disk fails during a check or a repair of a damaged store. A check reports the failure, and neither damage nor
- * success. A repair that is interrupted anywhere, even by a power loss, gives the same result when it is run again, and
- * still keeps the original damaged files.
+ * The disk fails while {@code store check} or {@code store repair} runs on a damaged store. A check must report the
+ * disk failure, and neither damage nor success. A repair that is interrupted anywhere, even by a power loss, gives the
+ * same result when it is run again, and still keeps the original damaged files.
  */
 class RepairFaultsTest {
     private static final long SEED = 20261127;
@@ -113,7 +113,10 @@ class RepairFaultsTest {
         void check(StoreFiles files, String what) throws IOException;
     }
 
-    /** Makes the disk fail permanently from each call of one kind in turn. */
+    /**
+     * Repeats a repair, with a disk that fails permanently from the first call of this kind, then from the second, and
+     * so on.
+     */
     private static void breakOff(StoreFiles found, boolean ofCatalog, Call call, Fault fault, Afterwards afterwards)
             throws IOException {
         boolean more = true;

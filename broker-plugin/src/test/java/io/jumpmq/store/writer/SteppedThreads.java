@@ -11,7 +11,7 @@ public final class SteppedThreads {
         this.store = store;
     }
 
-    /** Writes one round; false when there was nothing to write. */
+    /** Writes the operations that have arrived; false when there was nothing to write. */
     public boolean write() throws IOException {
         return store.writer.writeRound() == StoreWriter.Next.GO_ON;
     }
@@ -30,7 +30,7 @@ public final class SteppedThreads {
         store.stop(seen);
     }
 
-    /** Writes one round after {@link #stop}; true when it was the last. */
+    /** As {@link #write}, after {@link #stop}; true when this was the store's last write. */
     public boolean writeLast() throws IOException {
         return store.writer.writeRound() == StoreWriter.Next.STOP;
     }

@@ -4,7 +4,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** Draws JumpMQ's ratios to RabbitMQ as bars on a logarithmic axis, with a line from the lowest to the highest round. */
+/**
+ * Draws JumpMQ's ratios to RabbitMQ as bars on a logarithmic axis. A line on each bar spans the lowest and the highest
+ * ratio of the benchmark's repetitions.
+ */
 public final class Chart {
     private static final int WIDTH = 900;
     private static final int FIGURES_END = 480;

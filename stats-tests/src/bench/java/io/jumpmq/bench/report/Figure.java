@@ -1,6 +1,6 @@
 package io.jumpmq.bench.report;
 
-/** What a sample measures. A workload's rows appear in this order. */
+/** A quantity that a benchmark measures. A workload's table rows appear in this order. */
 public enum Figure {
     CPU("CPU, µs", false),
     RATE("per second", true),

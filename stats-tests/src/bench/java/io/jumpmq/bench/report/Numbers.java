@@ -5,7 +5,7 @@ import java.math.MathContext;
 import java.util.List;
 import java.util.Locale;
 
-/** Medians, and numbers as the page prints them. */
+/** Computes medians, and formats numbers for BENCHMARKS.md. */
 public final class Numbers {
     private Numbers() {}
 

@@ -25,7 +25,10 @@ public record Results(String conditions, List<Outcome> outcomes) {
                 .toList();
     }
 
-    /** A row for each figure that both subjects have in at least one round, or that one of them never has. */
+    /**
+     * Returns the table rows that compare two brokers or sizes. A figure gets a row if both were measured in the same
+     * round at least once, or if one of them has no value in any round.
+     */
     public List<Row> compare(String reference, String subject) {
         List<Row> rows = new ArrayList<>();
         for (String workload :

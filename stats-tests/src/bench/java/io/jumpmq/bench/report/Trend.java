@@ -3,8 +3,9 @@ package io.jumpmq.bench.report;
 import java.util.List;
 
 /**
- * Whether evenly spaced samples of a resource level off. The first third is warm-up. The other two are represented by
- * their lower quartiles, because a log that is compacted, or a burst of work, raises only the peaks.
+ * Decides from evenly spaced samples whether the use of a resource levels off. The first third of the samples is
+ * ignored as warm-up. The middle and last thirds are compared by their lower quartiles, because log compaction and
+ * bursts of work affect only the peaks.
  */
 public record Trend(double middle, double last) {
     public static Trend of(List<Double> samples) {

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 
-/** An exchange with its queues, publishers and consumers, which change while messages are in flight. */
+/**
+ * A simulated application of the soak test: an exchange with queues, publishers and consumers, which change while
+ * messages are in flight.
+ */
 final class Application {
     private final Clients clients;
     private final Kind kind;

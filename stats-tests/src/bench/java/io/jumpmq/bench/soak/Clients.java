@@ -26,7 +26,7 @@ final class Clients {
     private final Count.Totals totals;
     private final Map<Node, Connection> lasting = new HashMap<>();
 
-    /** The sockets of the connections that end with their only channel. */
+    /** The socket of each single-channel connection, so that the connection can be reset when its channel is closed. */
     private final Map<Connection, Socket> sockets = new HashMap<>();
 
     @FunctionalInterface

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the clients have done so far. */
+/** The counters of the soak test's client operations. */
 enum Count {
     MESSAGES,
     CONNECTIONS,

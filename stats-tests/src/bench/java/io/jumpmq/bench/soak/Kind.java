@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** An exchange and its queues: a fanout exchange for one queue, and a ring for more. */
+/**
+ * The kinds of topology in the soak test. One with a single queue uses a fanout exchange, and one with more uses a
+ * ring.
+ */
 enum Kind {
     CLASSIC("classic", 1),
     QUORUM("quorum", 1),
@@ -51,8 +54,8 @@ enum Kind {
     }
 
     /**
-     * Declares a queue of this kind. An elastic one gets few buckets and short lifetimes for members and ids, so that
-     * its state reaches its full size early in the warm-up.
+     * Declares a queue of this kind. An elastic one gets few buckets, and remembers absent members and deduplication
+     * ids only briefly, so that its state reaches its full size early in the warm-up.
      */
     void declareQueue(Channel channel, String name) throws IOException {
         Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", queueType));

@@ -1,6 +1,8 @@
 package io.jumpmq.bench.soak;
 
-/** What the soak samples on each node, and by how much it may grow in a third of the run. */
+/**
+ * The resources that the soak test samples on each node, each with the growth that is allowed in a third of the run.
+ */
 enum Resource {
     /** The live heap. Its allowance covers the catalog's log, which grows to about 3 MB before each snapshot. */
     HEAP("live heap, MB", 3),

@@ -89,7 +89,8 @@ final class Traffic {
                 channel.basicAck(tag, false);
             }
         } catch (AlreadyClosedException e) {
-            // The broker requeues the message. If this threw, the client would reuse the channel before its close-ok.
+            // The broker requeues the message. Rethrowing would make the client library close the channel, and reuse
+            // its number before the close-ok.
             consuming.remove(channel);
         }
     }

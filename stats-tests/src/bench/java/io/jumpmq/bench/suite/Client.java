@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /** The load generators. Both take PerfTest's options, and print a line of rates each second. */
 enum Client {
-    /** RabbitMQ's PerfTest. It runs in this JVM, so that only the first workloads wait for its compilation. */
+    /** RabbitMQ's PerfTest. It runs in this JVM, so that its JIT warm-up affects only the first workloads. */
     PERF_TEST {
         @Override
         int execute(List<String> options, Consumer<String> lines) {

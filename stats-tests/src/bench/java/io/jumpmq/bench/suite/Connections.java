@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Opens connections with one channel each, four at a time. */
+/** A workload that opens connections with one channel each, four at a time. */
 record Connections(int count) implements Workload {
     @Override
     public Map<Figure, Double> run(Broker broker) throws Exception {

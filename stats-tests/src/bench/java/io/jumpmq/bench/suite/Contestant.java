@@ -24,7 +24,7 @@ final class Contestant implements AutoCloseable {
     }
 
     /**
-     * Runs all workloads on all products, which take turns in each round. The figures of the warm-up become the first
+     * Runs all workloads on all brokers, which take turns in each round. The results of the warm-up become the first
      * row of the table.
      */
     static void compare(

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 
-/** JumpMQ's CPU per message when there are ten times the queues, the connections or the backlog. */
+/** Measures how JumpMQ's CPU per message changes when the queues, the connections or the backlog grow tenfold. */
 final class Growth {
     static final String SMALL = "1×";
     static final String LARGE = "10×";

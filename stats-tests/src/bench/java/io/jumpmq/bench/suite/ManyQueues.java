@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 
-/** Thousands of queues on one ring, imported into three new nodes. */
+/** A benchmark that imports thousands of queues, all bound to one ring, into a new cluster of three nodes. */
 record ManyQueues(String type, int count) implements Trial.Script {
     private static final String QUORUM = "quorum";
     private static final String RING = "ring";

@@ -6,7 +6,10 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/** The latency of a quiet queue while another fills or drains at full rate. Also records the CPU of JumpMQ's threads. */
+/**
+ * Measures the latency of a lightly loaded queue while another fills or drains at full rate. Also records the CPU of
+ * JumpMQ's threads.
+ */
 final class Neighbours {
     private static final Topology BUSY = new Topology(1);
 

@@ -35,7 +35,10 @@ enum Part {
         }
     }
 
-    /** Whether it runs trials on new brokers, instead of loads on warm ones. */
+    /**
+     * Whether this part starts a new broker for each measurement (see {@link Trial}), instead of running loads on a
+     * warmed-up one.
+     */
     boolean hasTrials() {
         return this == QUEUES || this == CONNECTIONS;
     }

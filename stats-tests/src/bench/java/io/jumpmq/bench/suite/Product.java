@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A broker that can be started. */
+/** A broker implementation that the benchmarks can start: RabbitMQ, or a build of JumpMQ. */
 public interface Product {
     String name();
 

@@ -24,7 +24,7 @@ final class Window {
     private final List<Report> reports;
     private final Broker broker;
 
-    /** A line of the client, and the broker's CPU at that moment. */
+    /** One of the lines that the client prints each second, and the broker's CPU time at that moment. */
     private record Report(String line, double time, double cpuMicros) {
         OptionalDouble rate(String name) {
             Matcher rate = Pattern.compile(name + ": ([\\d,.]+) msg/s").matcher(line);
@@ -52,7 +52,7 @@ final class Window {
         this.reports = reports;
     }
 
-    /** Runs a load. A short trial also has a short warm-up. */
+    /** Runs a load and returns its measured seconds. The warm-up lasts no longer than the measurement. */
     static Window measure(
             Broker broker, Client client, Topology topology, String options, int warmUpSeconds, int seconds)
             throws IOException {

@@ -3,7 +3,7 @@ package io.jumpmq.bench.suite;
 import io.jumpmq.bench.report.Figure;
 import java.util.Map;
 
-/** Work for a running broker. */
+/** A benchmark scenario that runs against a started broker, and returns its measurements. */
 @FunctionalInterface
 interface Workload {
     Map<Figure, Double> run(Broker broker) throws Exception;

@@ -103,7 +103,7 @@ class ReportTest {
     }
 
     @Test
-    void theThreadTableGivesAScalingLimitOnlyForSingleThreads() {
+    void theThreadTableShowsACoreLimitForSingleThreadsButNotForThreadPools() {
         List<Outcome> outcomes = new ArrayList<>(table.results().outcomes());
         outcomes.addAll(ThreadTable.outcomes(
                 1,
@@ -122,14 +122,14 @@ class ReportTest {
     }
 
     @Test
-    void warmUpCompactionAndBurstsLevelOff() {
+    void growthFromWarmUpCompactionOrABurstIsNotTakenForALeak() {
         assertThat(levelsOff(minute -> Math.min(minute, 20))).isTrue();
         assertThat(levelsOff(minute -> minute % 9)).isTrue();
         assertThat(levelsOff(minute -> minute > 55 ? 100 : 0)).isTrue();
     }
 
     @Test
-    void aLeakDoesNotLevelOff() {
+    void aLeakIsDetectedAsGrowthThatDoesNotLevelOff() {
         assertThat(levelsOff(minute -> minute * 0.1)).isFalse();
         assertThat(levelsOff(minute -> minute * 0.1 + minute % 9)).isFalse();
         assertThat(levelsOff(minute -> Math.max(minute, 40))).isFalse();
@@ -141,7 +141,7 @@ class ReportTest {
     }
 
     @Test
-    void aPageKeepsItsOtherSections() {
+    void replacingOneSectionOfAPageKeepsTheOthers() {
         Page page = new Page("Prose\n<!--a-->old<!--/a-->\n<!--b-->kept<!--/b-->\n");
         assertThat(page.with("a", "new\n").text())
                 .isEqualTo("Prose\n<!--a-->\n\nnew\n\n<!--/a-->\n<!--b-->kept<!--/b-->\n");

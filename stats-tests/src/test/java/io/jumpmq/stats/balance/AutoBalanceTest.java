@@ -42,7 +42,7 @@ class AutoBalanceTest {
     }
 
     @Test
-    void slowThreadPoolsAreRelievedAlthoughAllMessagesWaitInTheirPrefetch() {
+    void slowMultiThreadedConsumersAreRelievedEvenWithUnlimitedPrefetch() {
         Scenario pools = EVEN.withThreads(8).withTwoSlowConsumers();
         assertThat(new Fleet(pools, Balance.AUTO, 0, SEED).runUntil(150).p99(120, 150))
                 .isLessThan(2);
@@ -85,7 +85,7 @@ class AutoBalanceTest {
     }
 
     @Test
-    void theVerdictNamesASlowMember() {
+    void theBacklogDiagnosisNamesASlowMember() {
         Verdict verdict = verdict(EVEN.withLoad(0.6).withTwoSlowConsumers(), Balance.KEYS);
         assertThat(verdict.kind()).isEqualTo(Kind.SLOW_MEMBER);
         assertThat(verdict.member()).isIn(Fleet.id(0), Fleet.id(1));

@@ -90,12 +90,12 @@ class AutoTargetsTest {
     }
 
     @Test
-    void hotKeysAndSlowConsumersTogetherMeetTheirTarget() {
+    void balancingMeetsItsTargetsWithHotKeysAndSlowConsumersTogether() {
         check(Case.SLOW_AND_ZIPF_10, 250);
     }
 
     @Test
-    void costlyBucketsMeetTheirTarget() {
+    void balancingMeetsItsTargetsWhenSomeBucketsHaveExpensiveMessages() {
         check(Case.COSTLY, 20);
     }
 
@@ -108,7 +108,7 @@ class AutoTargetsTest {
 
     @Tag("slow")
     @Test
-    void fixedOwnersFallBehindWhereAutoDoesNot() throws IOException {
+    void autoBalancingHasLowerLatencyThanAFixedAssignment() throws IOException {
         Map<Case, String> labels =
                 Map.of(Case.ZIPF_10, "Zipf 1.0", Case.SLOW, "Two slow consumers", Case.COSTLY, "Costly keys");
         LatencyChart chart = new LatencyChart(END);

@@ -74,7 +74,8 @@ class BalanceTargetsTest {
             Workload uneven = even.plus(0.5 / (members - 1.5), simulation.bucketsOfOneMember(buckets));
             double[] excess = simulation.run(uneven, 120, 1000, 1);
             assertThat(excess[0]).isGreaterThan(1.4);
-            // On a new queue, a minute's sample leaves each of 48 loads a standard error of 3 %.
+            // A new queue has only a minute of samples, so each of 48 members' estimated loads has a standard error of
+            // 3 %.
             check(name + ", after a minute", seed, excess[60], fromSecond == 0 ? 1.2 : 1.1);
             if (seed == 1 && buckets == 20) {
                 CHART.add("20 keys turn hot at 0 s", excess);

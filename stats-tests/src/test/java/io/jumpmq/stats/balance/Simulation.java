@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** The real balancer with equal members. It sees only sampled arrivals, and is judged by the true shares. */
+/**
+ * Simulates an elastic queue with the real balancer and members of equal weight. The balancer sees only randomly drawn
+ * arrivals, and its result is judged by the buckets' true shares of the load.
+ */
 final class Simulation {
     private final Set<String> members = new HashSet<>();
     private final SplittableRandom random;

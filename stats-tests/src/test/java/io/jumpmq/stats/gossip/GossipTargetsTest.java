@@ -102,7 +102,7 @@ class GossipTargetsTest {
     }
 
     @Test
-    void payloadsStopWithinTwoSecondsAfterTenMinutesOfLoad() {
+    void noItemIsStillBeingSentTwoSecondsAfterTenMinutesOfBroadcasts() {
         Spread spread = Scenarios.bursts(300, 14, USUAL, 1);
 
         check("ten minutes at 14, seconds until equal", 2, 1, seed -> spread.seconds());

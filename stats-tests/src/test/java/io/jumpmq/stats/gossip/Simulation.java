@@ -118,7 +118,7 @@ final class Simulation {
         }
 
         private void onItem(long stream, long sequence, byte[] payload) {
-            // An out-of-order item is not counted, so the member stays incomplete.
+            // An item that arrives out of order is not counted, so isDelivered() stays false.
             if (heads.merge(stream, 1L, Long::sum) == sequence) {
                 delivered++;
             }
@@ -244,8 +244,8 @@ final class Simulation {
     }
 
     /**
-     * Whether each running member regards all running ones as alive in their current generation, and the crashed ones
-     * as down.
+     * Whether each running member regards the latest run of every running member as alive, and the crashed members as
+     * down.
      */
     boolean isMembershipKnown() {
         return nodes.stream().allMatch(node -> node.isCrashed || knowsAll(node));
