@@ -58,7 +58,7 @@ final class Ledger {
         return known;
     }
 
-    /** Marks all messages with this name prefix as about to be purged, or deleted with their queue. */
+    /** Marks all messages with this name prefix as about to be deleted with their queue. */
     void drop(String prefix) {
         messages.forEach((name, known) -> {
             if (name.startsWith(prefix)) {
