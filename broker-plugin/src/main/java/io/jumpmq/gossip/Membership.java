@@ -93,7 +93,8 @@ final class Membership extends Topic {
         context.counters().count(Counter.REFUTATIONS);
         Member renewed = heard.generation() == self.generation()
                 ? self.with(heard.incarnation() + 1, State.ALIVE)
-                // The clock from which generations are derived was set back.
+                // A peer knows a later generation of this member, so the clock from which generations are derived was
+                // set back.
                 : Member.starting(self.id(), heard.generation() + 1, self.address(), self.region(), self.metadata());
         table.put(renewed);
         passOn(self, renewed, nowMillis);
@@ -156,7 +157,7 @@ final class Membership extends Topic {
         }
     }
 
-    /** Announces the departure directly to some members, because this member will not run another round. */
+    /** Announces this member's departure directly to some members, because it stops before its next regular gossip. */
     void leave() {
         table.put(table.self().with(State.LEFT));
         byte[] frame = table.self().frame(FrameType.MEMBER);

@@ -93,7 +93,8 @@ final class Round {
             try (broker) {
                 served = Contents.of(broker);
                 judge(served, verdict);
-                // Fetched and requeued messages stay in memory, which would block a publisher permanently.
+                // The checks have left their requeued messages in memory. An embedded broker that is short of memory
+                // would therefore block the publisher for ever, so it skips this step.
                 if (random.nextInt(4) == 0 && (launcher || !isShortOfMemory)) {
                     compact(broker);
                     expectSame(served, Contents.of(broker), "compaction");
@@ -261,7 +262,7 @@ final class Round {
         }
     }
 
-    /** The messages that remain if the log may end at the damage. */
+    /** The messages that must remain if the damage is taken for a torn write, so that the log ends there. */
     private Set<String> cutShort() {
         if (promise.tail() == Long.MAX_VALUE) {
             return base.whole().messages();

@@ -22,8 +22,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Stores the state of the keyed features in classic and quorum queues, and reads it back as clients would: deduplication
- * ids, paused keys, the unfinished wait of an ordered ring, and buckets that have moved for load.
+ * Makes a broker store the state of its per-key features, and reads that state back as clients would, to test upgrades.
+ * It covers classic and quorum queues with deduplication ids, paused keys, an unfinished ring wait, and buckets that
+ * load balancing has moved.
  */
 public final class KeyedWorkload {
     static final String VHOST = "keyed";
@@ -33,7 +34,10 @@ public final class KeyedWorkload {
     private static final int IDS = 6;
     private static final int KEYS = 24;
 
-    /** The longest deduplication window. Once it has passed, the recorded data directories no longer hold their ids. */
+    /**
+     * The longest allowed deduplication window, so that the ids in the recorded data directories last as long as
+     * possible.
+     */
     private static final long TEN_YEARS = Duration.ofDays(3_650).toMillis();
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -54,7 +58,10 @@ public final class KeyedWorkload {
         channel.confirmSelect();
     }
 
-    /** Stores ids, pauses and waits. The classic queues are on the first node, and the last one leads the quorum queues. */
+    /**
+     * Stores deduplication ids, paused keys and unfinished ring waits. The classic queues are on the first node, and
+     * the last node leads the quorum queues.
+     */
     public static void fill(List<Endpoint> nodes) throws Exception {
         nodes.get(0).require("PUT", "vhosts/" + VHOST, "{}");
         for (String user : List.of("app", "guest")) {
@@ -68,7 +75,10 @@ public final class KeyedWorkload {
         });
     }
 
-    /** Adds queues whose buckets have moved for load, which takes some rounds of five seconds. */
+    /**
+     * Adds elastic queues whose buckets load balancing has moved. That takes several of the balancer's five-second
+     * measurements.
+     */
     static void balance(List<Endpoint> nodes) throws Exception {
         forEachType(nodes, KeyedWorkload::moveBuckets);
     }
@@ -82,7 +92,7 @@ public final class KeyedWorkload {
         }
     }
 
-    /** Returns what clients observe. This consumes the messages, and ends the pauses and waits. */
+    /** Returns what clients observe. This consumes the messages, resumes the paused keys and ends the ring waits. */
     public static ObjectNode observe(Endpoint node) throws Exception {
         ObjectNode all = Endpoint.JSON.createObjectNode();
         forEachType(List.of(node), workload -> {

@@ -16,15 +16,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 
 /**
- * The parts of {@code elastic.sh} that change an elastic queue's members. Each declares a queue, and a fanout exchange,
- * with the name of the part.
+ * The client for those parts of {@code elastic.sh} that change an elastic queue's members. The first argument selects
+ * the part, and is also the name of the queue and the fanout exchange that it declares.
  *
  * <pre>
  * movement URI KEYS                    which keys move when members join, leave and restart
  * stall    URI KEYS BACKLOG BYTES      gives one of 12 members a backlog, and stays connected without acknowledging
  * reassign URI KEYS BACKLOG BYTES MEMBERS   the time that a join and a leave take, without and with a backlog
  * park     URI KEYS PARKED             parks the first keys
- * pass     URI KEYS PARKED             checks that all other keys pass those, in the queue of park
+ * pass     URI KEYS PARKED             checks that all other keys pass the parked ones, in the queue "park"
  * </pre>
  */
 @SuppressWarnings("SystemOut") // This program prints its results.
@@ -172,8 +172,8 @@ public final class ElasticMembers {
     }
 
     /**
-     * The median time of one join and one leave. The queue answers a message count only after a change, so the time
-     * includes all its work, and four round trips.
+     * The median time that a member takes to join and leave again. After each change it asks for the message count,
+     * which the queue answers only once the change is complete. The time includes four network round trips.
      */
     private double medianChangeMicros(int member) throws Exception {
         long[] nanos = new long[CHANGES];

@@ -13,7 +13,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which {@linkplain Retirement retirements} begin, advance and end. Changes nothing. */
+/**
+ * Computes the catalog changes that begin, advance and end the {@linkplain Retirement retirement} of queues from a
+ * ring. It changes no state.
+ */
 public final class RetirementRules {
     /** The most queues that may retire from one ring at a time. Each costs publishers one more bucket lookup. */
     public static final int MAX_PER_RING = 100;
@@ -27,8 +30,8 @@ public final class RetirementRules {
     private RetirementRules() {}
 
     /**
-     * Begins the retirement of queues. A queue that is already retiring from this ring is left alone, and one that is
-     * not on the ring gets no detour.
+     * Begins the retirement of queues. A queue that is already retiring from this ring is left alone. A queue that is
+     * not on the ring only moves its messages; no keys are routed through it meanwhile.
      */
     public static List<Change> begin(VirtualHost vhost, Command.RetireQueues command) {
         RingState<RingMember> ring = Rings.require(vhost, command.exchange()).state();
@@ -71,7 +74,7 @@ public final class RetirementRules {
                             buckets,
                             List.of())));
         }
-        if (!weights.isEmpty()) { // Change the ring last, so that a publisher never sees it without the detours.
+        if (!weights.isEmpty()) { // Change the ring last, so that a publisher who sees the new ring also sees which keys must still go to the retiring queues.
             changes.add(new Change.WeightsSet(vhost.name(), exchange.name(), weights));
         }
         return changes;
@@ -191,8 +194,8 @@ public final class RetirementRules {
     }
 
     /**
-     * Returns a command's changes, preceded by the end of each retirement whose queue they bind or delete, or whose
-     * ring they delete.
+     * Returns a command's changes, preceded by the end of each retirement that they interrupt by binding or deleting
+     * its queue, or by deleting its ring.
      */
     public static List<Change> complete(Catalog catalog, List<Change> changes) {
         Set<Change> endings = new LinkedHashSet<>();
@@ -273,8 +276,8 @@ public final class RetirementRules {
     }
 
     /**
-     * Ends a retirement early. If it has a detour, this records a loss of order, because newer messages then overtake
-     * those left in the queue.
+     * Ends a retirement early. If the queue's former keys were still routed through it, this records a loss of order,
+     * because newer messages then overtake those left in the queue.
      */
     private static Stream<Change> interrupt(VirtualHost vhost, Retirement running) {
         LostOrder lost =

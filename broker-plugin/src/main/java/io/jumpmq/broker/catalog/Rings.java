@@ -23,8 +23,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the commands that change a whole ring: setting several weights in one step, and restoring an exported ring.
- * It changes no state.
+ * Computes the changes for the commands that affect a whole ring: setting several weights in one step, and restoring an
+ * exported ring. It changes no state.
  */
 public final class Rings {
     /**
@@ -278,7 +278,10 @@ public final class Rings {
         }
     }
 
-    /** Puts the bindings and the ring into one record, so that they change atomically. */
+    /**
+     * Returns one change that replaces both the ring and its bindings, so that they change atomically. An auto-delete
+     * exchange that loses its last binding is deleted instead.
+     */
     private static List<Change> changes(VirtualHost vhost, ExchangeRecord exchange, RingState<RingMember> after) {
         if (exchange.autoDelete() && after.bucketCount() == 0 && !exchange.bindings.isEmpty()) {
             return new Removal().exchange(exchange).changes();

@@ -21,9 +21,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out a queue's {@link Retirement} on its leader, by moving its messages to the ring's other queues. Meanwhile
- * the ring still routes the queue's keys through it, which is called the <i>detour</i>. The catalog holds the phase, so
- * another leader can continue. It runs on the queue's loop. Reasons: {@code docs/decisions/0022-retirement.md}.
+ * Drains a queue from a ring (its {@link Retirement}) on the queue's leader, by moving its messages to the ring's other
+ * queues. Meanwhile the ring still routes the queue's keys through it, which is called the <i>detour</i>. The catalog
+ * holds the phase, so another leader can continue. It runs on the queue's loop. Reasons: {@code
+ * docs/decisions/0022-retirement.md}.
  *
  * <pre>
  * MOVING    -> CLOSING     little is left. The queue gets a new epoch, and refuses further publishes on the detour
@@ -39,7 +40,7 @@ final class RetirementWatch {
     /** How long publishes by an outdated route may take to arrive: as long as a catalog change waits for all nodes. */
     private static final long SETTLE_MILLIS = 1_000;
 
-    /** The longest time for which the end of a detour holds publishes back. */
+    /** The longest time for which the CLOSING phase holds publishers back. */
     private static final long CLOSING_MILLIS = 2_000;
 
     private static final long STALL_MILLIS = 1_000;
@@ -89,7 +90,7 @@ final class RetirementWatch {
     /** Why the catalog refused the last command; null if it did not. */
     private @Nullable String refusal;
 
-    /** Publishers get credit only while the backlog is at most this, minus half the number of moved messages. */
+    /** Publishers get credit only while the backlog is at most this value minus half the number of moved messages. */
     private long allowance;
 
     RetirementWatch(
@@ -137,8 +138,8 @@ final class RetirementWatch {
     }
 
     /**
-     * Moves more messages, proposes closing when few are left, and throttles publishers. It is called after each piece
-     * of the queue's work.
+     * Moves more messages, proposes the CLOSING phase when few are left, and throttles publishers. It is called after
+     * each piece of the queue's work.
      */
     void update() {
         if (move != null) {
@@ -220,9 +221,9 @@ final class RetirementWatch {
     }
 
     /**
-     * Starts to move messages, unless an earlier ring wait still awaits messages that this queue's consumers can
-     * settle. Only they can keep those keys in order, since a move puts the messages behind newer ones. Without
-     * consumers, it records the lost order in the catalog and then moves the messages.
+     * Starts to move messages, unless an earlier ring wait still waits for messages in this queue and the queue has
+     * consumers. Those consumers must process such messages first, because a move would put them behind newer ones of
+     * their keys. Without consumers, it records in the catalog that ordering was lost, and then moves the messages.
      */
     private void begin(Retirement current) {
         ExchangeRecord exchange = vhost.exchange(current.exchange());
@@ -330,7 +331,8 @@ final class RetirementWatch {
         if (!mayPropose()) {
             return;
         } else if (mark != NO_MARK && core.oldestPosition() >= mark) {
-            // Until the log is safe, a failover could bring back a message or lose the barrier.
+            // Wait until the log is safe. Before that, a failover could bring back a moved message, or lose the
+            // position at which the new epoch begins.
             isProposing = true;
             safety.add(() -> propose(new Command.AdvanceRetirement(queue.vhost(), current, false)), () -> {});
         } else if (phase == Phase.CLOSING && phaseAge >= CLOSING_MILLIS) {

@@ -159,7 +159,10 @@ abstract class Publisher implements Runnable {
         }
     }
 
-    /** The encoded messages, one for each key if keys repeat. */
+    /**
+     * Encodes one message for each distinct routing key. If every message gets a new key, there is a single template
+     * with a placeholder.
+     */
     private byte[][] templates() {
         byte[][] templates = new byte[Math.max(1, plan.distinctKeys)][];
         for (int i = 0; i < templates.length; i++) {

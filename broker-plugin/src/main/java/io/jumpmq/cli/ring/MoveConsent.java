@@ -5,7 +5,7 @@ import io.jumpmq.cli.common.UsageException;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The user's consent to move keys. */
+/** Asks the user to confirm a change that moves many keys. */
 final class MoveConsent {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;
@@ -18,9 +18,10 @@ final class MoveConsent {
     private double askAbove = 10;
 
     /**
-     * Asks if the share of keys or of messages is above the limit. Without a terminal it refuses instead, and only the
-     * share of keys counts, so that a script's result does not depend on the current traffic. A paused key that moves
-     * always needs consent.
+     * Returns whether the change may proceed, and asks the user if it moves a larger share of keys or of messages than
+     * {@code --ask-above}. Without a terminal it throws instead of asking, and only the share of keys counts, so that a
+     * script's result does not depend on the current traffic. Moving a key that an operator has paused always needs
+     * confirmation. {@code --yes} confirms everything.
      */
     boolean given(Console console, double keys, MovedTraffic traffic) {
         double messages = traffic.share().orElse(0);

@@ -3,7 +3,10 @@ package io.jumpmq.cli.ring;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Locale;
 
-/** The retirements of a ring's queues, as text. */
+/**
+ * Formats the progress of retirements. A retirement takes a queue off its ring, and moves its messages to the keys' new
+ * queues.
+ */
 final class RetirementReport {
     private RetirementReport() {}
 

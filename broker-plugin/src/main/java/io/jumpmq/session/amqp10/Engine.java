@@ -104,10 +104,10 @@ final class Engine extends TransportImpl {
     }
 
     /**
-     * Passes a disposition to Proton. One that settles the client's own messages is dropped; those messages still get
-     * their outcome.
+     * Passes a disposition to Proton. A disposition by which the client settles its own publishes is dropped; the
+     * broker still sends their outcomes.
      *
-     * @return the delivery for which Proton raises no event, if the range includes it; otherwise null
+     * @return the delivery with the id 2^32-1, which Proton cannot settle, if the range includes it; otherwise null
      */
     SentDeliveries.@Nullable Top receiveDisposition(int channel, Disposition disposition) {
         SessionFlow session = clientSessions[channel];

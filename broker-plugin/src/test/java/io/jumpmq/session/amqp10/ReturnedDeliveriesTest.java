@@ -118,7 +118,7 @@ class ReturnedDeliveriesTest {
     }
 
     @Test
-    void aLinksOwnTimeoutReturnsItsDeliveriesWithoutAFailure() {
+    void aConsumerTimeoutSetOnTheLinkRequeuesItsDeliveriesWithoutCountingAFailure() {
         Conversation worker = worker(Map.of(Symbol.valueOf("rabbitmq:consumer-timeout"), UnsignedInteger.valueOf(50)));
         worker.pause();
         worker.client.tick();
@@ -134,7 +134,7 @@ class ReturnedDeliveriesTest {
     /** Qpid JMS drains its link before it releases, and other clients set the credit to zero. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aReleaseAfterTheLinkWasStoppedStartsNoDelay(boolean drains) {
+    void aReleaseAfterTheLinkWasStoppedStartsNoRetryDelay(boolean drains) {
         Conversation worker = worker(Map.of());
         Flow stop = Conversation.credit(Conversation.window(2, 10_000), LINK, drains ? 10 : 2);
         stop.setDrain(drains);
@@ -146,7 +146,7 @@ class ReturnedDeliveriesTest {
     }
 
     @Test
-    void aReleaseThatArrivesWithTheDetachStartsNoDelay() {
+    void aReleaseThatArrivesWithTheDetachStartsNoRetryDelay() {
         Conversation worker = worker(Map.of());
         Disposition release = new Disposition();
         release.setRole(Role.RECEIVER);
@@ -167,7 +167,7 @@ class ReturnedDeliveriesTest {
     }
 
     @Test
-    void aReleaseOnARunningLinkStartsADelayAndAFailureOnAStoppedLinkStillCounts() {
+    void aReleaseOnARunningLinkStartsARetryDelayAndAFailureOnAStoppedLinkStillCounts() {
         Conversation worker = worker(Map.of());
         worker.settle(0, 0, Released.getInstance());
         worker.grant(LINK, 2);

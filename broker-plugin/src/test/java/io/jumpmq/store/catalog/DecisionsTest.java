@@ -203,7 +203,7 @@ class DecisionsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void everyDecisionCanBeAppliedAndARefusalChangesNothing(long seed) {
+    void theChangesOfEveryAcceptedCommandApplyAndARefusedCommandChangesNothing(long seed) {
         Commands commands = new Commands(new SplittableRandom(seed));
         Catalog catalog = empty();
         Catalog replica = empty();
@@ -242,7 +242,7 @@ class DecisionsTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14, 15, 16, 17, 18})
-    void nodesThatStartedFromSnapshotsDecideLikeTheOthers(long seed) {
+    void nodesThatStartedFromSnapshotsProduceTheSameChangesAsTheOthers(long seed) {
         Commands commands = new Commands(new SplittableRandom(seed));
         SplittableRandom when = new SplittableRandom(seed);
         Catalog first = empty();
@@ -358,7 +358,7 @@ class DecisionsTest {
 
     /** Commands near the record size limit are either refused, or produce changes that can be stored. */
     @Test
-    void noDecisionIsTooLargeToStore() {
+    void noCommandProducesChangesThatAreTooLargeToStore() {
         Catalog catalog = empty();
         run(catalog, new Command.CreateVhost("/", "", Set.of()));
         run(catalog, new Command.DeclareQueue("/", "q", true, false, false, FieldTable.EMPTY, TestIds.OPERATOR));

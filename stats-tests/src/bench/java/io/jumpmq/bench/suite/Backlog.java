@@ -24,7 +24,8 @@ record Backlog(Client client, int messages) implements Workload {
         double out = draining.perSecond(messages);
         double cpu = whole.cpuMicrosEach(messages);
 
-        // A client may disconnect before its last acknowledgements.
+        // The consumer may have disconnected before sending its last acknowledgements, so a prefetch of messages may
+        // remain.
         long left = topology.depth(broker);
         if (left > PREFETCH) {
             throw new IOException(left + " messages were not consumed");

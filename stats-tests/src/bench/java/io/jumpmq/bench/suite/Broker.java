@@ -133,7 +133,7 @@ public final class Broker implements AutoCloseable {
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trust.getTrustManagers(), null);
-        // Each connection stands for another client, so few should resume a session.
+        // Each connection simulates a separate client, so few should resume a TLS session.
         context.getClientSessionContext().setSessionCacheSize(1);
         return context.getSocketFactory();
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 
-/** One round of a workload, numbered from 1. */
+/** One repetition of a workload, numbered from 1. */
 record Round(int number, Recorder recorder) {
     private static final int LIMIT_MINUTES = 5;
 
@@ -23,7 +23,7 @@ record Round(int number, Recorder recorder) {
                 .toList();
     }
 
-    /** The subjects in this round's order: even rounds reverse it. */
+    /** The brokers or sizes to measure, in this round's order: even rounds reverse it. */
     <T> List<T> inTurn(List<T> subjects) {
         List<T> order = new ArrayList<>(subjects);
         if (number % 2 == 0) {

@@ -96,7 +96,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         return followedBy(List.copyOf(declared), raised);
     }
 
-    /** Appends the changes that raise the catalog version, unless the command itself changes nothing. */
+    /** Appends the changes that raise the catalog version to a command's changes, unless the command has none. */
     private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
         return changes.isEmpty() || raised.isEmpty()
                 ? changes

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * changes.
  */
 final class RingWaitDecisions {
-    /** While a queue has this many unfinished waits, its ordered rings accept only removals. */
+    /** While a queue has this many unfinished ring waits, its ordered rings refuse all changes except removals. */
     static final int MAX_DRAINS_PER_QUEUE = 1_000;
 
     private record Losing(long id, String name) {}
@@ -44,7 +44,10 @@ final class RingWaitDecisions {
     private final Map<String, RingDraft> rings = new TreeMap<>();
     private final Set<Long> deleted = new HashSet<>();
 
-    /** The ids of retiring queues. No queue waits for them, because their detours keep their keys in order. */
+    /**
+     * The ids of retiring queues. No queue waits for them, because their former keys are still routed through them,
+     * which keeps those keys in order.
+     */
     private final Set<Long> retiring = new HashSet<>();
 
     /**

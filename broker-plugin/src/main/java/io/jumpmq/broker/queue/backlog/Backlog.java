@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue's ready messages, in memory or paged out. Its {@code Feed} takes them out for delivery. */
 public interface Backlog {
-    /** The {@linkplain #setGate gate} of a queue that may deliver all its messages. */
+    /** The {@linkplain #setGate gate} position that holds back no message. */
     long NO_GATE = Long.MAX_VALUE;
 
-    /** No message at or above this position may be delivered. Only the {@link Gate} calls this. */
+    /** Holds back the messages at or above this position. Only the {@link Gate} calls this. */
     default void setGate(long position) {}
 
     /** The numbers of parked keys, of their messages, and of the buckets that they block; see {@code StuckFigures}. */
@@ -24,7 +24,7 @@ public interface Backlog {
     /** Size of the bodies. */
     long bytes();
 
-    /** The footprint of the messages that consumers could catch up on if publishers paused. */
+    /** The memory size of the messages that consumers could work off if publishers paused. */
     long lagBytes();
 
     /** Whether delivery has stopped at a message that cannot be read. Any thread may call it. */
@@ -45,7 +45,9 @@ public interface Backlog {
     /** Puts a delivered message back in its place. */
     void restore(QueueEntry entry);
 
-    /** As {@link #restore}, for a message that may fail again: other keys go first. */
+    /**
+     * As {@link #restore}, for a message that may fail again: an elastic queue delivers from its other buckets first.
+     */
     default void restoreBehind(QueueEntry entry) {
         restore(entry);
     }
@@ -63,7 +65,7 @@ public interface Backlog {
         return position;
     }
 
-    /** The key that operators see. */
+    /** A message's key, as it is shown to operators. */
     default byte[] keyOf(Message message) {
         return message.routingKey();
     }
@@ -98,13 +100,15 @@ public interface Backlog {
     /** If the footprint in memory exceeds {@code keepBytes}, pages out the messages that will leave last. */
     void pageOut(long keepBytes);
 
-    /** Memory has been released: a load that was refused may be tried again. */
+    /**
+     * Allows another attempt to load paged-out messages, because memory has been released since the last was refused.
+     */
     void resume();
 
     /** Adds the messages that the log had before the queue started. */
     void recover(LogListener.Recovered found);
 
-    /** Takes the log's answer to a load. */
+    /** Receives the result of loading paged-out messages from the log. */
     void loaded(LogListener.Loaded loaded);
 
     /** Notes that a message has been delivered, so that it is marked as redelivered if it comes from the log again. */
