@@ -67,8 +67,7 @@ interface ConnectionState extends Stage {
      */
     record Closing(ConnectionMachine machine, long sinceMillis, boolean wasBlocked) implements ConnectionState {
         @Override
-        public void onMethod(
-                Method method) {} // Discards methods that were still in flight.
+        public void onMethod(Method method) {} // Discards methods that were still in flight.
 
         @Override
         public void onChannelFrame(InboundFrames frame) {

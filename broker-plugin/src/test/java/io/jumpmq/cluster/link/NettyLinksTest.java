@@ -139,18 +139,17 @@ class NettyLinksTest {
         one.links.open(peer, Service.QUEUES, 0, one.loops.loops().get(0), near);
         near.expect("closed");
         AtomicInteger calls = new AtomicInteger();
-        await().until(
-                        () -> {
-                            // Open lanes repeatedly, because a single one could arrive between two of the first node's
-                            // attempts.
-                            other.links.open(
-                                    one.self.node(),
-                                    Service.MEMBERS,
-                                    calls.getAndIncrement(),
-                                    other.loops.catalogLoop(),
-                                    new Listener());
-                            return near.told.contains("opened");
-                        });
+        await().until(() -> {
+            // Open lanes repeatedly, because a single one could arrive between two of the first node's
+            // attempts.
+            other.links.open(
+                    one.self.node(),
+                    Service.MEMBERS,
+                    calls.getAndIncrement(),
+                    other.loops.catalogLoop(),
+                    new Listener());
+            return near.told.contains("opened");
+        });
     }
 
     @Test
