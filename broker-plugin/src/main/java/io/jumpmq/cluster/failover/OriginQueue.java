@@ -4,16 +4,15 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
-import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.cluster.failover.Attachment.Phase;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +46,7 @@ final class OriginQueue {
     /** A period without an open attachment. */
     private static final class Pause {
         final long startMillis;
+        final List<Leftovers> leftovers = new ArrayList<>(0);
         boolean isRetryScheduled;
 
         Pause(long startMillis) {
@@ -187,6 +187,7 @@ final class OriginQueue {
             return;
         }
         if (expectsLeader || queue.failsOver()) {
+            pause();
             detach();
         } else {
             giveUp();
@@ -233,7 +234,9 @@ final class OriginQueue {
             // settled.
             settlements.fail();
         }
-        pause().isRetryScheduled = false;
+        Pause current = pause();
+        current.isRetryScheduled = false;
+        releasePostponed(current); // The lead may have returned to an earlier leader.
         Attachment next = new Attachment(this, route);
         attachment = next;
         List<FailoverConsumer> resumed = consumers.toResume();
@@ -250,7 +253,11 @@ final class OriginQueue {
             if (!(reply instanceof QueueReply.Answered<Resumed> answered)) {
                 refused(next, reply);
             } else if (next.hasEnded()) {
-                giveBack(next.port, answered.value().consumers(), settlements.granted(claimed, answered.value()));
+                release(new Leftovers(
+                        next,
+                        answered.value().consumers(),
+                        settlements.granted(claimed, answered.value()),
+                        /* detaches= */ false));
             } else {
                 publishes.attach(next);
                 consumers.resumed(resumed, answered.value());
@@ -438,7 +445,11 @@ final class OriginQueue {
     }
 
     private void endPause() {
+        Pause ended = pause;
         pause = null;
+        if (ended != null) {
+            releasePostponed(ended);
+        }
         origin.pauses.end(this);
         expectsLeader = false;
     }
@@ -448,10 +459,9 @@ final class OriginQueue {
         if (leader == null) {
             return;
         }
-        if (leader.hasConsumers()) {
-            giveBack(leader.port, consumers.numbersAt(leader), settlements.atLeader());
-        }
-        leader.port.detach(loop);
+        List<Long> numbers = leader.hasConsumers() ? consumers.numbersAt(leader) : List.of();
+        List<Delivery> deliveries = leader.hasConsumers() ? settlements.atLeader() : List.of();
+        release(new Leftovers(leader, numbers, deliveries, /* detaches= */ true));
         leader.phase = Phase.ENDED;
         leader.gate.end();
         leader.finishTimeout.cancel();
@@ -463,16 +473,23 @@ final class OriginQueue {
     }
 
     /**
-     * Closes this loop's consumers and releases its deliveries at a former leader, so that the leader and the lane to
-     * it free them.
+     * Releases leftovers now, or at the end of the pause if their leader was replaced. That leader may not know it yet,
+     * and would redeliver messages that this loop's clients still hold. When the next leader answers, every node that
+     * is up has left the old one.
      */
-    private void giveBack(LeaderPort leader, List<Long> numbers, List<Delivery> deliveries) {
-        if (!numbers.isEmpty()) {
-            leader.close(loop, numbers, List.of(), ConsumerExit.INTERRUPTED, closed -> {});
+    private void release(Leftovers leftovers) {
+        if (pause != null && leftovers.isAtReplacedLeader(route)) {
+            pause.leftovers.add(leftovers);
+        } else {
+            leftovers.release(loop);
         }
-        if (!deliveries.isEmpty()) {
-            leader.settle(loop, Settlement.RELEASE, deliveries);
-        }
+    }
+
+    /** Releases the postponed leftovers that need not wait any longer. */
+    private void releasePostponed(Pause of) {
+        List<Leftovers> postponed = List.copyOf(of.leftovers);
+        of.leftovers.clear();
+        postponed.forEach(this::release);
     }
 
     /** Fails all work, by the rules for a queue that is down or deleted. */
