@@ -91,6 +91,8 @@ final class KeyedWorkStory extends Story {
     /** Whether the ring has {@code retire-after}, and a deployment leaves its queue without consumers until the next. */
     private final boolean retiresAbandonedQueues;
 
+    private final boolean mayLoseNode;
+
     private String abandonedQueue = "";
 
     private ClusteredNode drained;
@@ -99,6 +101,7 @@ final class KeyedWorkStory extends Story {
     KeyedWorkStory(long seed) {
         super(seed);
         retiresAbandonedQueues = seed % 4 == 0;
+        mayLoseNode = seed % 3 != 0;
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
         jobs = new WorkLedger(counts, cluster::trace);
     }
@@ -125,7 +128,7 @@ final class KeyedWorkStory extends Story {
                     "automatic retirements",
                     automaticRetirements(cluster.nodes().get(0)));
         }
-        if (hasFailures && oneIn(2)) {
+        if (hasFailures && mayLoseNode) {
             loseNode(pick(cluster.nodes()));
         }
         awaitEveryKey();
