@@ -72,11 +72,12 @@ class DocumentsTest {
         }
     }
 
+    /** A row whose first cell is empty belongs to the subject above it, so it may equal a row of another subject. */
     @ParameterizedTest
     @MethodSource("documents")
     void noTableRowIsRepeated(Path document) throws IOException {
         for (List<String> table : tables(document)) {
-            assertThat(table).doesNotHaveDuplicates();
+            assertThat(table).filteredOn(row -> !cells(row)[0].isBlank()).doesNotHaveDuplicates();
         }
     }
 
