@@ -28,10 +28,11 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 /**
- * Builds the OCI image from the tarball, without a container engine. {@code src/dist/image/Dockerfile} describes the same image.
- * Arguments: the base image, its architecture, the build directory and the version.
+ * Builds the OCI image from the tarball, without a container engine. {@code src/dist/image/Dockerfile} describes the
+ * same image. Arguments: the base image, its architecture, the build directory and the version.
  *
- * <p>Jib writes the layers. It cannot set a health check or extend the base's PATH, so this class then edits the configuration.
+ * <p>Jib writes the layers. It cannot set a health check or extend the base's PATH, so this class then edits the
+ * configuration.
  */
 final class ContainerImage {
     private static final ObjectMapper JSON = new ObjectMapper();

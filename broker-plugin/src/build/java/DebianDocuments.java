@@ -14,8 +14,8 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Lays out the documents of the Debian package as they go below {@code /usr/share}, compressed where Debian's policy requires it.
- * Arguments: the build's {@code dist} directory, the version, and the build's timestamp.
+ * Lays out the documents of the Debian package as they go below {@code /usr/share}, compressed where Debian's policy
+ * requires it. Arguments: the build's {@code dist} directory, the version, and the build's timestamp.
  */
 final class DebianDocuments {
     private static final Path SOURCES = Path.of("src/dist/debian");

@@ -11,7 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Prints the slowest test classes of a Maven run. Arguments: the build directory and the instant when the run began. */
+/**
+ * Prints the slowest test classes of a Maven run. Arguments: the build directory and the instant when the run began.
+ */
 public final class SlowestTests {
     private static final int SHOWN = 10;
     private static final Pattern SUMMARY = Pattern.compile("Time elapsed: ([\\d.]+) s");

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds everything in a configuration that would stop a start, with the code that a start uses. It opens no port and writes no file.
- * Like a start, that code logs its warnings.
+ * Finds everything in a configuration that would stop a start, with the code that a start uses. It opens no port and
+ * writes no file. Like a start, that code logs its warnings.
  */
 final class ConfigCheck {
     /** The secret that the check uses if the secret file does not exist yet. */

@@ -48,7 +48,9 @@ final class ContainerLimit {
                 + " JUMPMQ_JAVA_OPTS=-Xmx" + (limit >> 21) + "m, or update the JDK (JDK-8346874).");
     }
 
-    /** The lowest limit from the process's cgroup up to the root, which in a container is the container's own cgroup. */
+    /**
+     * The lowest limit from the process's cgroup up to the root, which in a container is the container's own cgroup.
+     */
     private static long limitBytes(Path root) {
         Path top = root.resolve("sys/fs/cgroup");
         long limit = limitOf(top);

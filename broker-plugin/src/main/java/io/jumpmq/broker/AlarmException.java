@@ -3,7 +3,9 @@ package io.jumpmq.broker;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 
-/** A message was not published because of a memory or disk alarm, and its publisher has no connection that could wait. */
+/**
+ * A message was not published because of a memory or disk alarm, and its publisher has no connection that could wait.
+ */
 public final class AlarmException extends AmqpException {
     private static final long serialVersionUID = 1L;
 

@@ -31,8 +31,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the parts of one node's broker and connects them. It does no work of its own: a class that needs one or two parts
- * takes those, not the broker.
+ * Assembles the parts of one node's broker and connects them. It does no work of its own: a class that needs one or two
+ * parts takes those, not the broker.
  */
 public final class Broker {
     private final Incarnation incarnation;

@@ -20,7 +20,10 @@ public interface ShovelWorkers {
     /** Returns null unless this node is responsible for the shovel. */
     @Nullable Status status(Shovel shovel);
 
-    /** Stops the shovel's worker and starts a new one at once. Does nothing unless this node is responsible for the shovel. */
+    /**
+     * Stops the shovel's worker and starts a new one at once. Does nothing unless this node is responsible for the
+     * shovel.
+     */
     void restart(Shovel shovel);
 
     /** RabbitMQ's states of a shovel. */

@@ -66,8 +66,8 @@ final class AppliedWaits {
     }
 
     /**
-     * Like {@link #all}, but without the members that are late from an earlier wait: a stalled member costs one timeout, not one for each
-     * change. Callers with the same index share one wait.
+     * Like {@link #all}, but without the members that are late from an earlier wait: a stalled member costs one
+     * timeout, not one for each change. Callers with the same index share one wait.
      *
      * @param timeoutMillis 0: do not wait
      */

@@ -3,8 +3,10 @@ package io.jumpmq.cluster;
 /**
  * The timeouts of a cluster node that operators can set.
  *
- * @param propagationMillis how long the answer to a change waits for the other reachable nodes to apply it; 0: it does not wait
- * @param exclusiveQueueMillis how long a node may be unreachable before its exclusive queues are deleted; 0: they never are
+ * @param propagationMillis how long the answer to a change waits for the other reachable nodes to apply it; 0: it does
+ *     not wait
+ * @param exclusiveQueueMillis how long a node may be unreachable before its exclusive queues are deleted; 0: they never
+ *     are
  */
 public record ClusterTimeouts(long propagationMillis, long exclusiveQueueMillis) {
     public static final ClusterTimeouts DEFAULT = new ClusterTimeouts(AppliedWaits.PROPAGATION_MILLIS, 20_000);

@@ -7,10 +7,10 @@ import java.lang.reflect.Field;
 /**
  * Keeps the start of the engine's in-memory log from moving backwards.
  *
- * <p>After a snapshot, MicroRaft sets the start a fixed number of entries before the snapshot's index, even if an earlier snapshot has
- * already removed those entries. The log then claims entries that are null, and as a leader the node can never bring a follower up to date
- * from there. This happens whenever two snapshots are close together, as snapshots by size can be. The engine has no method that sets the
- * start, so this class reads a private field.
+ * <p>After a snapshot, MicroRaft sets the start a fixed number of entries before the snapshot's index, even if an
+ * earlier snapshot has already removed those entries. The log then claims entries that are null, and as a leader the
+ * node can never bring a follower up to date from there. This happens whenever two snapshots are close together, as
+ * snapshots by size can be. The engine has no method that sets the start, so this class reads a private field.
  */
 final class EngineLogHead {
     private final ArrayRingbuffer<?> entries;

@@ -161,7 +161,10 @@ final class Peers {
         return lane != null && lane.isWritable();
     }
 
-    /** Sends requests even on a busy lane, because a large one is repeated only after minutes. Check {@link #isWritable} first. */
+    /**
+     * Sends requests even on a busy lane, because a large one is repeated only after minutes. Check {@link #isWritable}
+     * first.
+     */
     void send(NodeId to, List<byte[]> requests) {
         Lane lane = lane(to);
         if (lane != null) {

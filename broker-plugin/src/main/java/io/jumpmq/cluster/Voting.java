@@ -41,7 +41,8 @@ final class Voting {
 
     /**
      * Makes the next membership change, if this node leads. A leader that was removed, or whose disk is full or
-     * stalled, transfers leadership instead.
+     * stalled, transfers leadership instead. So does a leader with a disk alarm and a lasting broken link; see {@link
+     * Liveness#shouldYieldTo}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.
     void tick() {

@@ -155,7 +155,10 @@ final class FailureDetector {
         }
     }
 
-    /** Tells a member that it is suspected, and pings it. If it is running, it refutes the suspicion by raising its SWIM incarnation number. */
+    /**
+     * Tells a member that it is suspected, and pings it. If it is running, it refutes the suspicion by raising its SWIM
+     * incarnation number.
+     */
     static void challenge(Context context, Member suspect, long nowMillis) {
         context.send(suspect, suspect.stateFrame());
         ping(context, suspect, nowMillis);

@@ -110,7 +110,9 @@ public final class Gossip {
         }
     }
 
-    /** Sends the waiting items and announces that this member stops. It ignores all datagrams and ticks from then on. */
+    /**
+     * Sends the waiting items and announces that this member stops. It ignores all datagrams and ticks from then on.
+     */
     public void leave(long nowMillis) {
         if (isRunning()) {
             broadcast(nowMillis);
@@ -129,7 +131,10 @@ public final class Gossip {
         outbox.flush();
     }
 
-    /** Sends each topic's waiting items now, ahead of the timer. It picks only eligible members, and sends no member state. */
+    /**
+     * Sends each topic's waiting items now, ahead of the timer. It picks only eligible members, and sends no member
+     * state.
+     */
     public void broadcast(long nowMillis) {
         topics.subList(1, topics.size()).forEach(topic -> topic.push(nowMillis));
         outbox.flush();

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Packs consecutive frames for one peer into datagrams, and keeps the token bucket of the bandwidth ceiling.
  *
- * <p>The content of a datagram begins with the sender's id, generation and incarnation, the datagram's serial number and
- * the receiver's {@linkplain Peer#tag tag}.
+ * <p>The content of a datagram begins with the sender's id, generation and incarnation, the datagram's serial number
+ * and the receiver's {@linkplain Peer#tag tag}.
  */
 final class Outbox {
     private static final int CONTENT_BYTES = Gossip.MAX_DATAGRAM_BYTES - Seal.OVERHEAD_BYTES;

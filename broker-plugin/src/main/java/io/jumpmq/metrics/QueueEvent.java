@@ -20,7 +20,9 @@ public sealed interface QueueEvent {
      */
     record ChainTimedOut(String exchange, String queue, boolean isUnreachable) implements QueueEvent {}
 
-    /** The queue was deleted with unacknowledged deliveries, which the newer messages of an ordered ring may overtake. */
+    /**
+     * The queue was deleted with unacknowledged deliveries, which the newer messages of an ordered ring may overtake.
+     */
     record DeliveriesOvertaken(String exchange) implements QueueEvent {}
 
     /** A ring change may have moved this many of the queue's paused keys to other queues, where they are not paused. */

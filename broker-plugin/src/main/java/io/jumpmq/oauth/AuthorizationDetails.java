@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Translates rich authorization requests (RFC 9396) into scopes. A location looks like {@code cluster:ID/vhost:V/queue:Q}. */
+/**
+ * Translates rich authorization requests (RFC 9396) into scopes. A location looks like {@code
+ * cluster:ID/vhost:V/queue:Q}.
+ */
 final class AuthorizationDetails {
     private static final Set<String> TAGS = Set.of("administrator", "monitoring", "policymaker", "management");
     private static final Set<String> OPERATIONS = Set.of("configure", "write", "read");

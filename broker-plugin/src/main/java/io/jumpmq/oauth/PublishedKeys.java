@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cache of a provider's JWKS. An unknown key id triggers a fetch, which all waiting logins share. A cache that is five minutes old is
- * fetched again, so that a withdrawn key stops working. A failed fetch keeps the cached keys. No method blocks.
+ * A cache of a provider's JWKS. An unknown key id triggers a fetch, which all waiting logins share. A cache that is
+ * five minutes old is fetched again, so that a withdrawn key stops working. A failed fetch keeps the cached keys. No
+ * method blocks.
  */
 public final class PublishedKeys {
     /** The id that is assumed for a key without one. */

@@ -19,7 +19,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The OAuth 2 backend. The audience selects a resource server, whose provider checks the signature; the claims then grant access. */
+/**
+ * The OAuth 2 backend. The audience selects a resource server, whose provider checks the signature; the claims then
+ * grant access.
+ */
 public final class TokenBackend implements Backend.Tokens {
     private static final int THREADS = 2;
     private static final int IDLE_SECONDS = 30;

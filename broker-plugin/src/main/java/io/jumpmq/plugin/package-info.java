@@ -18,10 +18,10 @@
  * command. An exception during routing fails only that message. Binding must succeed after validation: an exception
  * there would leave the catalog half changed, so the broker shuts down.
  *
- * <p><b>Values</b> of arguments and headers: {@link java.lang.String}; {@code byte[]} for octets and for text that is not
- * UTF-8; {@link java.lang.Byte}, {@link java.lang.Short}, {@link java.lang.Integer} and {@link java.lang.Long} as the client
- * chose; {@link java.lang.Float}, {@link java.lang.Double}, {@link java.math.BigDecimal}, {@link java.lang.Boolean}, {@link
- * java.time.Instant}; {@link java.util.List} and {@link java.util.Map} of values; null.
+ * <p><b>Values</b> of arguments and headers: {@link java.lang.String}; {@code byte[]} for octets and for text that is
+ * not UTF-8; {@link java.lang.Byte}, {@link java.lang.Short}, {@link java.lang.Integer} and {@link java.lang.Long} as
+ * the client chose; {@link java.lang.Float}, {@link java.lang.Double}, {@link java.math.BigDecimal}, {@link
+ * java.lang.Boolean}, {@link java.time.Instant}; {@link java.util.List} and {@link java.util.Map} of values; null.
  *
  * <p>Every public type here is public API, and keeps working in later releases.
  */

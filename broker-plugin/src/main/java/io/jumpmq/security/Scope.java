@@ -7,7 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One permission of a token, in RabbitMQ's notation: {@code OPERATION:VHOST/RESOURCE[/ROUTING_KEY]}, each part a {@link Wildcard}. */
+/**
+ * One permission of a token, in RabbitMQ's notation: {@code OPERATION:VHOST/RESOURCE[/ROUTING_KEY]}, each part a {@link
+ * Wildcard}.
+ */
 public final class Scope {
     private static final Pattern FORM = Pattern.compile("(configure|write|read):([^/]*)/([^/]*)(?:/([^/]*))?");
 

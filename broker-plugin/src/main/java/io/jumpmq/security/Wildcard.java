@@ -7,7 +7,10 @@ import java.net.URLEncoder;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A percent-encoded pattern for a whole name. An asterisk matches any text, and <code>{vhost}</code> the virtual host's name. */
+/**
+ * A percent-encoded pattern for a whole name. An asterisk matches any text, and <code>{vhost}</code> the virtual host's
+ * name.
+ */
 public final class Wildcard {
     private static final String VHOST = "{vhost}";
 

@@ -2,7 +2,10 @@ package io.jumpmq.text;
 
 import java.io.IOException;
 
-/** Input that is not usable as text. The message gives the place and the cause, but never the content, which may be a secret. */
+/**
+ * Input that is not usable as text. The message gives the place and the cause, but never the content, which may be a
+ * secret.
+ */
 public final class TextException extends IOException {
     private static final long serialVersionUID = 1L;
 

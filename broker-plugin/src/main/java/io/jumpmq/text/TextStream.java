@@ -40,8 +40,8 @@ public final class TextStream {
     }
 
     /**
-     * Reads all lines. They end with LF or CR LF, and the last needs no end. A lone CR is data, except in input that has no LF at
-     * all, or none in its first megabyte.
+     * Reads all lines. They end with LF or CR LF, and the last needs no end. A lone CR is data, except in input that
+     * has no LF at all, or none in its first megabyte.
      */
     public static void forEachLine(InputStream source, LineHandler handler) throws IOException {
         InputStream in = Encodings.asUtf8(source);

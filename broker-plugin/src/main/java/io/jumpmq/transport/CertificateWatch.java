@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads certificates when their files change. It compares the files' content once a second: file system events miss network mounts,
- * and the symbolic link that Kubernetes swaps further up the path. Without TLS it starts no thread.
+ * Reloads certificates when their files change. It compares the files' content once a second: file system events miss
+ * network mounts, and the symbolic link that Kubernetes swaps further up the path. Without TLS it starts no thread.
  */
 public final class CertificateWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");

@@ -20,7 +20,8 @@ public record CipherSuites(List<String> versions, List<String> ciphers) {
     static final CipherSuites DEFAULT = new CipherSuites(List.of(TLS_13, TLS_12), List.of());
 
     /**
-     * Reads RabbitMQ's names. Lists written for Erlang often include entries that Java lacks: those are skipped with a warning.
+     * Reads RabbitMQ's names. Lists written for Erlang often include entries that Java lacks: those are skipped with a
+     * warning.
      *
      * @param versions such as {@code tlsv1.3}; empty: 1.2 and 1.3
      * @param ciphers by their OpenSSL or IANA names

@@ -6,7 +6,10 @@ import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.util.Map;
 
-/** Checks that a private key belongs to a certificate. Java starts a listener without that check, and then fails every handshake. */
+/**
+ * Checks that a private key belongs to a certificate. Java starts a listener without that check, and then fails every
+ * handshake.
+ */
 final class KeyMatch {
     private static final Map<String, String> SIGNATURES =
             Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA", "EdDSA", "EdDSA");

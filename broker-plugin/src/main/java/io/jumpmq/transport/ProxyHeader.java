@@ -16,7 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the PROXY protocol header, version 1 or 2, that precedes a client's own bytes, and then leaves the pipeline. */
+/**
+ * Reads the PROXY protocol header, version 1 or 2, that precedes a client's own bytes, and then leaves the pipeline.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel.
 final class ProxyHeader extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.connection");

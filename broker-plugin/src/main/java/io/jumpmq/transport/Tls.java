@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The certificate, key and CAs of a listener or of a node's links. A running broker reloads them when their files change. */
+/**
+ * The certificate, key and CAs of a listener or of a node's links. A running broker reloads them when their files
+ * change.
+ */
 @PublicApi
 public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");

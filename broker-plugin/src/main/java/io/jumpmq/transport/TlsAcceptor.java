@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds TLS to the connections of an AMQP listener: BoringSSL where possible, otherwise Java's. A native context is freed when the
- * certificate has been replaced, or the listener closed, and its last connection has ended. Thread-safe.
+ * Adds TLS to the connections of an AMQP listener: BoringSSL where possible, otherwise Java's. A native context is
+ * freed when the certificate has been replaced, or the listener closed, and its last connection has ended. Thread-safe.
  */
 final class TlsAcceptor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");

@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes that a connection has received but not decoded. A read usually ends inside a frame. Only the bytes that complete
- * that frame are copied; the rest of the next read is decoded in place.
+ * The bytes that a connection has received but not decoded. A read usually ends inside a frame. Only the bytes that
+ * complete that frame are copied; the rest of the next read is decoded in place.
  */
 final class UnreadBytes {
     /**

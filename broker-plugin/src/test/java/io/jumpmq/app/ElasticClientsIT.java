@@ -21,11 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Five client libraries share a replicated elastic queue on three nodes, and requeue 1 % of their deliveries. Each round
- * scales from 4 consumers to 24, kills the queue's leader, and kills or stops consumers until 4 are left. Every message
- * must be processed, and none may be delivered before the previous one of its key has been processed.
+ * Five client libraries share a replicated elastic queue on three nodes, and requeue 1 % of their deliveries. Each
+ * round scales from 4 consumers to 24, kills the queue's leader, and kills or stops consumers until 4 are left. Every
+ * message must be processed, and none may be delivered before the previous one of its key has been processed.
  *
- * <p>{@code -Delastic.rounds} sets the number of rounds; {@code -Delastic.seed} replays the choices, but not the timing.
+ * <p>{@code -Delastic.rounds} sets the number of rounds; {@code -Delastic.seed} replays the choices, but not the
+ * timing.
  */
 @Tag("slow")
 class ElasticClientsIT {

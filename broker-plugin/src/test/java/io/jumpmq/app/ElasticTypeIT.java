@@ -31,9 +31,9 @@ import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 
 /**
- * A queue declared with {@code x-queue-type=elastic} and nothing else, on three nodes, with Spring and pika consumers on
- * their default settings. One consumer is slow, one key is hot and one fails. Then the consumers are deployed one by one,
- * and the leader is killed. No operator acts.
+ * A queue declared with {@code x-queue-type=elastic} and nothing else, on three nodes, with Spring and pika consumers
+ * on their default settings. One consumer is slow, one key is hot and one fails. Then the consumers are deployed one by
+ * one, and the leader is killed. No operator acts.
  */
 @Tag("sweep")
 class ElasticTypeIT {

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pods with the settings and variables that RabbitMQ's cluster operator and Bitnami's chart generate. Only ports and paths differ. */
+/**
+ * Pods with the settings and variables that RabbitMQ's cluster operator and Bitnami's chart generate. Only ports and
+ * paths differ.
+ */
 @Tag("slow")
 class GeneratedConfigurationTest {
     private static final String DISCOVERY = """

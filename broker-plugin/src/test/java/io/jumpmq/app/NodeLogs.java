@@ -12,7 +12,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
-/** Adds the last lines of each node's log to a failure, before JUnit deletes them. JUnit loads this for every test class. */
+/**
+ * Adds the last lines of each node's log to a failure, before JUnit deletes them. JUnit loads this for every test
+ * class.
+ */
 public final class NodeLogs implements TestExecutionExceptionHandler, LifecycleMethodExecutionExceptionHandler {
     private static final int LINES = 30;
     private static final Set<Path> LOGS = new CopyOnWriteArraySet<>();

@@ -237,7 +237,9 @@ class OldStoreTest {
         }
     }
 
-    /** The release was killed while it moved 3,000 messages from n1 to n2. Both have those that n2 had not confirmed. */
+    /**
+     * The release was killed while it moved 3,000 messages from n1 to n2. Both have those that n2 had not confirmed.
+     */
     @Test
     @Tag("slow")
     void aQueueMoveThatAnEarlierReleaseBeganIsFinishedInOrder(@TempDir Path folder) throws Exception {

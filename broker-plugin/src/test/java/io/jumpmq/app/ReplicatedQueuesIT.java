@@ -32,10 +32,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Quorum queues on three processes, with the Java client and pika on every node, under kills, one-way partitions, SIGSTOP, a flipped bit
- * and a wiped disk. No confirmed message may be lost, no publish nacked and no consumer cancelled.
+ * Quorum queues on three processes, with the Java client and pika on every node, under kills, one-way partitions,
+ * SIGSTOP, a flipped bit and a wiped disk. No confirmed message may be lost, no publish nacked and no consumer
+ * cancelled.
  *
- * <p>Each of {@code -Dreplicas.rounds} has every fault once, and {@code -Dreplicas.kills} kills. {@code -Dreplicas.seed} picks the nodes.
+ * <p>Each of {@code -Dreplicas.rounds} has every fault once, and {@code -Dreplicas.kills} kills. {@code
+ * -Dreplicas.seed} picks the nodes.
  */
 @Tag("slow")
 class ReplicatedQueuesIT {

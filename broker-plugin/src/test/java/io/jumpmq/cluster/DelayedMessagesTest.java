@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A delayed exchange in a simulated cluster of three nodes. {@code -Dseed} chooses other delays and another order of steps. */
+/**
+ * A delayed exchange in a simulated cluster of three nodes. {@code -Dseed} chooses other delays and another order of
+ * steps.
+ */
 class DelayedMessagesTest {
     private static final int CHANNEL = 1;
     private static final int MINUTE = 60_000;

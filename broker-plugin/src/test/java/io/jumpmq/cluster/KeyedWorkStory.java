@@ -88,7 +88,9 @@ final class KeyedWorkStory extends Story {
     /** The queue whose consumers process nothing. */
     private String slowQueue = "";
 
-    /** Whether the ring has {@code retire-after}, and a deployment leaves its queue without consumers until the next. */
+    /**
+     * Whether the ring has {@code retire-after}, and a deployment leaves its queue without consumers until the next.
+     */
     private final boolean retiresAbandonedQueues;
 
     private final boolean mayLoseNode;
@@ -270,8 +272,8 @@ final class KeyedWorkStory extends Story {
     }
 
     /**
-     * Kills a node, and unbinds its classic queues one by one, as an operator would. The other nodes must serve every key
-     * without it. It returns only if it has classic queues, so that their messages can be accounted for.
+     * Kills a node, and unbinds its classic queues one by one, as an operator would. The other nodes must serve every
+     * key without it. It returns only if it has classic queues, so that their messages can be accounted for.
      */
     private void loseNode(ClusteredNode lost) throws IOException {
         await("all nodes have started", () -> serving().count() == 3);
@@ -435,7 +437,10 @@ final class KeyedWorkStory extends Story {
         }
     }
 
-    /** Deletes a queue with its backlog, and declares another. The cluster is healed first, so that a node counts the drops. */
+    /**
+     * Deletes a queue with its backlog, and declares another. The cluster is healed first, so that a node counts the
+     * drops.
+     */
     private void replace(ClusteredNode node, String name) throws IOException {
         heal();
         insist(

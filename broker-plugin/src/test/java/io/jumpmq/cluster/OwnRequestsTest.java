@@ -46,7 +46,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    void allStepsOfATimedOutSequenceHaveAnUnknownOutcome() {
+    void whenAMultiCommandRequestTimesOutItsUnansweredCommandsHaveAnUnknownOutcome() {
         ask(3, true);
         requests.answer(1, new Outcome.Committed(List.of()));
         requests.giveUp(1_000, UNKNOWN);
@@ -54,7 +54,7 @@ class OwnRequestsTest {
     }
 
     @Test
-    void aRefusalEndsASequenceAndRepeatedOutcomesAreIgnored() {
+    void aRefusedCommandEndsAMultiCommandRequestAndDuplicateOutcomesAreIgnored() {
         ask(3, true);
         ask(1, false);
         Outcome refused = new Outcome.TooLarge(2, 1);

@@ -18,7 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queue b joins queue a on an ordered ring without a timeout, while a has messages that wait for a retry or an operator. */
+/**
+ * Queue b joins queue a on an ordered ring without a timeout, while a has messages that wait for a retry or an
+ * operator.
+ */
 class ParkedKeysOnRingsTest extends SimulatedRing {
     private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true);
     private static final int DELAY_MILLIS = 3_000;

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A connection to a node of a {@link ReplicatedCluster} that uses one queue on one channel, and records what it sees. */
+/**
+ * A connection to a node of a {@link ReplicatedCluster} that uses one queue on one channel, and records what it sees.
+ */
 final class QueueClient implements SimulatedClient.Listener {
     /** A body is the message's name, this character, and padding. */
     static final char END_OF_NAME = '|';

@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** What the catalogs and the clients of a simulated cluster have seen of one queue. Checks that each epoch has one leader. */
+/**
+ * What the catalogs and the clients of a simulated cluster have seen of one queue. Checks that each epoch has one
+ * leader.
+ */
 final class QueueHistory {
     /** The header that holds a message's {@link #keyOf key} in an elastic queue. */
     static final String KEY_HEADER = "key";

@@ -235,7 +235,10 @@ final class ReplicaInvariants {
         return new String(body, 0, end, ISO_8859_1);
     }
 
-    /** Whether all replicas have flushed the same messages, except for records that a test has damaged. */
+    /**
+     * Whether all replicas have flushed the same messages, except for records that a test has damaged. For an elastic
+     * queue, they must also have flushed the leader's bucket table.
+     */
     boolean areEqual() {
         Set<String> ignored = new HashSet<>();
         damaged.values().forEach(ignored::addAll);

@@ -354,7 +354,10 @@ final class ReplicatedCluster {
 
     // The final checks.
 
-    /** Ends all faults. Then every request must be answered, all replicas must become equal, and no confirmed message may be missing. */
+    /**
+     * Ends all faults. Then every request must be answered, all replicas must become equal, and no confirmed message
+     * may be missing.
+     */
     void healAndCheck() throws IOException {
         faults.healAll();
         await("all nodes have started", () -> nodes().stream().allMatch(ClusteredNode::hasBegun));

@@ -120,7 +120,10 @@ class ReplicationFailuresTest extends ReplicationScenario {
         assertThat(flood()).as("confirms").isLessThan(2 * MAX_WAITING_BYTES / LARGE_BYTES);
     }
 
-    /** Publishes as fast as the leader accepts, while a consumer acknowledges everything; returns the number of confirms. */
+    /**
+     * Publishes as fast as the leader accepts, while a consumer acknowledges everything; returns the number of
+     * confirms.
+     */
     private long flood() {
         QueueClient publisher = cluster.connect(leader, queue);
         QueueClient consumer = cluster.connect(leader, queue).consume(100);

@@ -236,8 +236,8 @@ class RestoredNodeTest extends ReplicationScenario {
     }
 
     /**
-     * If the stale node led the catalog, both histories have the same terms. After many changes, a snapshot has replaced the entries that
-     * differ. After many elections, a node's usual report no longer reaches back to them.
+     * If the stale node led the catalog, both histories have the same terms. After many changes, a snapshot has
+     * replaced the entries that differ. After many elections, a node's usual report no longer reaches back to them.
      */
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})

@@ -97,7 +97,9 @@ final class SimulatedRaftStore implements RaftStore {
         }
     }
 
-    /** Whether another store has flushed every entry and term that this one has, so that Raft can do without this one's. */
+    /**
+     * Whether another store has flushed every entry and term that this one has, so that Raft can do without this one's.
+     */
     boolean isCoveredBy(SimulatedRaftStore other) {
         return other.flushedTerm == term
                 && other.flushedIndex == lastIndex()

@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** A connection of a {@link KeyedWorkStory}. Its one channel publishes with confirms, and may consume from one queue. */
+/**
+ * A connection of a {@link KeyedWorkStory}. Its one channel publishes with confirms, and may consume from one queue.
+ */
 final class WorkClient implements SimulatedClient.Listener {
     private static final int CHANNEL = 1;
     private static final String CONSUMER_TAG = "c";

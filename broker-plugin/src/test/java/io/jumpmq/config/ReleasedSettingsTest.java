@@ -7,7 +7,9 @@ import java.lang.reflect.RecordComponent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Released settings keep their keys, their defaults and the kinds of values that they accept: see {@link ReleasedList}. */
+/**
+ * Released settings keep their keys, their defaults and the kinds of values that they accept: see {@link ReleasedList}.
+ */
 class ReleasedSettingsTest {
     private static final List<String> SAMPLE_VALUES = List.of("5000", "0.5", "64MB", "true", "infinity");
 

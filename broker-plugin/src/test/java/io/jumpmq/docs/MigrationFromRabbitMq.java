@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs every command of docs/migration.md while clients run. It needs the RabbitMQ of {@code .ci/with-rabbitmq} and fails
- * without it. Its name matches none of Maven's patterns, so it runs only where {@code -Dtest} names it.
+ * Runs every command of docs/migration.md while clients run. It needs the RabbitMQ of {@code .ci/with-rabbitmq} and
+ * fails without it. Its name matches none of Maven's patterns, so it runs only where {@code -Dtest} names it.
  */
 class MigrationFromRabbitMq {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?m)(^    .*\n\n?)+");

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands that the README and the guides show behind a prompt, and compares their output with what is shown. */
+/**
+ * Runs the commands that the README and the guides show behind a prompt, and compares their output with what is shown.
+ */
 @Tag("slow")
 class ReadmeIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

@@ -130,7 +130,9 @@ class DatagramTest {
         assertThat(cluster.get(3).count(Counter.UNSUPPORTED_FRAMES)).isEqualTo(1);
     }
 
-    /** The input is sealed, so it reaches the parser: real frames of most types, mutated, spliced and given other types. */
+    /**
+     * The input is sealed, so it reaches the parser: real frames of most types, mutated, spliced and given other types.
+     */
     @Test
     void fuzzedFramesCauseNoExceptionAndNoOversizedAnswer() {
         receiver.latest(2, member -> true, (origin, key, payload) -> {});

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Replays the three requests of KEDA's {@code rabbitmq} scaler for an elastic queue with two ready messages and one delivery. */
+/**
+ * Replays the three requests of KEDA's {@code rabbitmq} scaler for an elastic queue with two ready messages and one
+ * delivery.
+ */
 class KedaScalerTest {
     private final Api api = Api.asGuest();
     private final String queue = Api.unique("keda");

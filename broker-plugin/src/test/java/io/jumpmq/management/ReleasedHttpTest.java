@@ -205,7 +205,7 @@ class ReleasedHttpTest {
     }
 
     @Test
-    void aBindingIsFoundByItsPropertiesKeyFromRelease755b374() {
+    void aBindingIsStillFoundByAnOldPropertiesKeyWithAnUnescapedAsterisk() {
         Api api = Api.of(single);
         api.post("bindings/shop/e/topic/q/dead", "{\"routing_key\":\"*.#\"}").expect(201);
         String binding = "bindings/shop/e/topic/q/dead/" + Api.encoded("*.%23");

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What operators see of replicated queues and do with them, on three nodes, before and after n3 stops. Requests go to n1. */
+/**
+ * What operators see of replicated queues and do with them, on three nodes, before and after n3 stops. Requests go to
+ * n1.
+ */
 @Tag("slow")
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class ReplicaOperatorsTest {

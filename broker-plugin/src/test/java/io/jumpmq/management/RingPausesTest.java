@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The key "customer" is paused in the elastic queue {@code old}, which has all keys of the unordered ring {@code x}. */
+/**
+ * The key "customer" is paused in the elastic queue {@code old}, which has all keys of the unordered ring {@code x}.
+ */
 class RingPausesTest {
     private static final String MOVE = "{\"weights\": {\"old\": 0, \"new\": 1}}";
 

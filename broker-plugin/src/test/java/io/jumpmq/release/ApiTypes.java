@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * Defines the public Java API: the public types of exchange-core, {@code io.jumpmq.plugin} and {@code io.jumpmq.junit},
- * {@code JumpMq} and the exception that it throws, and every type that their public and protected signatures name, transitively.
+ * {@code JumpMq} and the exception that it throws, and every type that their public and protected signatures name,
+ * transitively.
  */
 final class ApiTypes {
     /** Packages whose public types all belong to the API. */

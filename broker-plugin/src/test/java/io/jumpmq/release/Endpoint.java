@@ -15,7 +15,9 @@ import java.net.http.HttpResponse;
 import java.util.Base64;
 import java.util.concurrent.TimeoutException;
 
-/** A node on this machine, of this build or of a release. Needs no test library, so that {@link Recorder} can use it. */
+/**
+ * A node on this machine, of this build or of a release. Needs no test library, so that {@link Recorder} can use it.
+ */
 public record Endpoint(int amqpPort, int httpPort) {
     static final ObjectMapper JSON = new ObjectMapper();
 

@@ -64,7 +64,9 @@ public final class Recorder {
         Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
-    /** Lists the class files of a jar's API, and of further types. The JUnit extension loads only beside JUnit's API. */
+    /**
+     * Lists the class files of a jar's API, and of further types. The JUnit extension loads only beside JUnit's API.
+     */
     private static void api(Path file, File jar, File junit, List<String> further) throws Exception {
         try (ZipFile zip = new ZipFile(jar);
                 URLClassLoader loader = new URLClassLoader(

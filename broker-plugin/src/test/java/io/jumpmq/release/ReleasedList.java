@@ -16,13 +16,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What this build offers, to be compared with a checked-in list of what was released. The file has subjects, such as a route
- * or a command, each followed by its indented items. An item is {@code name} or {@code name: type}; the former stands for any
- * type.
+ * What this build offers, to be compared with a checked-in list of what was released. The file has subjects, such as a
+ * route or a command, each followed by its indented items. An item is {@code name} or {@code name: type}; the former
+ * stands for any type.
  *
  * <p>New subjects and items pass. This command adds them to the lists, and never removes anything:
  *
- * <pre>mvn test -pl broker-plugin -am -Dtest='Released*Test' -Dsurefire.failIfNoSpecifiedTests=false -Dreleased.update</pre>
+ * <pre>mvn test -pl broker-plugin -am -Dtest='Released*Test' -Dsurefire.failIfNoSpecifiedTests=false
+ * -Dreleased.update</pre>
  */
 public final class ReleasedList {
     private static final Path DIRECTORY = Path.of("src/test/resources/releases");

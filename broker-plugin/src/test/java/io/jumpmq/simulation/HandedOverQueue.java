@@ -26,12 +26,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Simulates leader transfers of a queue, and hides them from one client: the queue's port stays the same, and the
- * client's consumers and deliveries are registered with each new leader. The leader changes only while the node is
- * idle.
+ * Simulates leader transfers of a queue, and hides them from one client: the client keeps the same {@link QueuePort},
+ * and its consumers and unsettled deliveries are registered with each new leader. The leader changes only while the
+ * node is idle.
  */
 final class HandedOverQueue extends SuccessiveLeaders {
-    /** A consumer, which passes on all that it receives except its cancellation by a leader that resigns. */
+    /**
+     * Wraps one of the client's consumers. It forwards the leader's callbacks to the client, except {@code cancelled},
+     * so that the client does not notice when a leader resigns.
+     */
     private final class Attached {
         final Subscription terms;
         final Subscriber subscriber;

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/** The seeds of a randomized test. {@code -Dseeds=N} runs another number of them, and {@code -Dseed=S} replays one or sets the first. */
+/**
+ * The seeds of a randomized test. {@code -Dseeds=N} runs another number of them, and {@code -Dseed=S} replays one or
+ * sets the first.
+ */
 public record Seeds(long first, int count) {
     private static final int MAX_FAILURES = 5;
 

@@ -22,7 +22,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Runs one queue of a single node under one leader after another, all on the same log. It stands in for replication. */
+/**
+ * Runs one queue of a single node under one leader after another, all on the same log. It stands in for replication.
+ */
 public class SuccessiveLeaders implements QueuePlacement, LogListener {
     private static final Set<String> READING = Set.of("load", "loads", "whenSafe", "hasLaggingFollower", "alarm");
 

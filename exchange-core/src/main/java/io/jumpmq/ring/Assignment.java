@@ -203,7 +203,9 @@ public final class Assignment {
         return index == null ? null : members.get(index);
     }
 
-    /** How many buckets the member owns: 0 if it is absent or unknown, and possibly if its share is under one bucket. */
+    /**
+     * How many buckets the member owns: 0 if it is absent or unknown, and possibly if its share is under one bucket.
+     */
     public int bucketsOf(String id) {
         Integer index = indexById.get(id);
         return index == null ? 0 : owned[index];

@@ -29,7 +29,10 @@ public final class RandomCommands<C> {
         this.experiment = experiment;
     }
 
-    /** Runs {@code runs} lists of up to {@code length} commands; every list has a seed of its own, derived from {@code seed}. */
+    /**
+     * Runs {@code runs} lists of up to {@code length} commands; every list has a seed of its own, derived from {@code
+     * seed}.
+     */
     public void check(long seed, int runs, int length) {
         SplittableRandom seeds = new SplittableRandom(seed);
         for (int run = 0; run < runs; run++) {

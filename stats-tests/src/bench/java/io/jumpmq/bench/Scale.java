@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
  * each in turn for {@code DURATION} seconds (3) at each point. {@code JUMPMQ} names the launcher, {@code ./jumpmq} by
  * default. Run it as a single source file:
  *
- * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/Scale.java queues|connections|publishers|sizes|cores PICTURE NAME=URI,PID[,MOST] …</pre>
+ * <pre>java stats-tests/src/bench/java/io/jumpmq/bench/Scale.java queues|connections|publishers|sizes|cores PICTURE
+ * NAME=URI,PID[,MOST] …</pre>
  *
  * <p>{@code PID} is the process whose CPU and memory count, and a broker is skipped at points beyond {@code MOST}.
  * Publishers at full rate wait for confirms, because a message that is still in a socket has cost nothing yet.

@@ -48,7 +48,10 @@ public record ClusterSockets(EventLoops all) implements LinkSockets {
         return EventLoops.channel();
     }
 
-    /** Gossip runs on the catalog's loop, and takes the UDP port with the number of the links' TCP port. */
+    /**
+     * Returns the network setup for gossip with routers. Gossip runs on the catalog's loop, over UDP, with the same
+     * port number as this node's TCP cluster port.
+     */
     RouterWiring wiring(Member self, InetSocketAddress listen, ClusterSecret secret) {
         Loop loop = all.catalogLoop();
         return new RouterWiring(

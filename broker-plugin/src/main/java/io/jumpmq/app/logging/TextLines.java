@@ -9,8 +9,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /**
- * The plain log format: local time, level, the last part of the logger's name, the message on one line, and any stack trace.
- * Every connection logs two lines, so this avoids the regular expressions that a pattern layout would need.
+ * The plain log format: local time, level, the last part of the logger's name, the message on one line, and any stack
+ * trace. Every connection logs two lines, so this avoids the regular expressions that a pattern layout would need.
  */
 final class TextLines extends LogLines {
     private static final DateTimeFormatter SECOND =
@@ -45,7 +45,9 @@ final class TextLines extends LogLines {
                 + Integer.toString(1000 + Math.floorMod(millis, 1000)).substring(1);
     }
 
-    /** Replaces each run of control characters with a space, so that the name of a user or a queue cannot forge a line. */
+    /**
+     * Replaces each run of control characters with a space, so that the name of a user or a queue cannot forge a line.
+     */
     private static String oneLine(String message) {
         char[] text = message.toCharArray();
         int length = 0;

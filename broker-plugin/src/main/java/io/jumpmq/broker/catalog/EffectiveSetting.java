@@ -118,7 +118,9 @@ public record EffectiveSetting(
             all.add(traced(key, value));
         }
 
-        /** Finds the policy or argument behind a value. The value may differ from what was set: -1 becomes "no limit". */
+        /**
+         * Finds the policy or argument behind a value. The value may differ from what was set: -1 becomes "no limit".
+         */
         private EffectiveSetting traced(String key, @Nullable Object value) {
             EffectivePolicy effective = queue.policy();
             List<EffectiveSetting> given = Stream.of(

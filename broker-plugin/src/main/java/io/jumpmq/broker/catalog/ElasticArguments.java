@@ -15,8 +15,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments and policy keys of an elastic queue. Earlier releases stored and ignored them, as RabbitMQ does, so they are neither
- * read nor compared for a queue that is not elastic.
+ * The arguments and policy keys of an elastic queue. Earlier releases stored and ignored them, as RabbitMQ does, so
+ * they are neither read nor compared for a queue that is not elastic.
  */
 public final class ElasticArguments {
     static final String BUCKET_PREFETCH = "bucket-prefetch";

@@ -7,8 +7,9 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The defaults of {@code x-queue-type=elastic}. Such a queue is an elastic quorum queue, and each default applies only if
- * neither an argument nor a policy sets it. The defaults are not stored, so changing one here changes existing queues.
+ * The defaults of {@code x-queue-type=elastic}. Such a queue is an elastic quorum queue, and each default applies only
+ * if neither an argument nor a policy sets it. The defaults are not stored, so changing one here changes existing
+ * queues.
  */
 public final class ElasticType {
     public static final String NAME = "elastic";

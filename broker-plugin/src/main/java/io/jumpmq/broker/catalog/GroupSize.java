@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments and the policy key that give a quorum queue's number of replicas. Earlier versions stored any value for them, so only new
- * declarations and policies are checked, and a stored value that makes no sense counts as absent.
+ * The arguments and the policy key that give a quorum queue's number of replicas. Earlier versions stored any value for
+ * them, so only new declarations and policies are checked, and a stored value that makes no sense counts as absent.
  */
 public final class GroupSize {
     static final String POLICY_KEY = "target-group-size";

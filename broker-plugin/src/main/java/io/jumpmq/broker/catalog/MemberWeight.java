@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * An operator's weight for a named member of an elastic queue. It overrides the weight that the member's consumer asks for.
+ * An operator's weight for a named member of an elastic queue. It overrides the weight that the member's consumer asks
+ * for.
  *
  * @param weight see {@link Weights}. In a command, {@link #UNSET} removes the override
  */
@@ -21,7 +22,8 @@ public record MemberWeight(String member, int weight) {
     /**
      * A queue's weights after these changes, in the order of the members' ids.
      *
-     * @throws AmqpException PRECONDITION_FAILED if the queue is not elastic, or an id, a weight or their number is out of range
+     * @throws AmqpException PRECONDITION_FAILED if the queue is not elastic, or an id, a weight or their number is out
+     *     of range
      */
     public static Map<String, Integer> applied(QueueRecord queue, List<MemberWeight> changes) {
         if (!queue.isElastic()) {

@@ -74,9 +74,9 @@ public final class RetirementRules {
                             buckets,
                             List.of())));
         }
-        if (!weights
-                .isEmpty()) { // Change the ring last, so that a publisher who sees the new ring also sees which keys
-            // must still go to the retiring queues.
+        // Change the ring last, so that a publisher who sees the new ring also sees which keys must still go to the
+        // retiring queues.
+        if (!weights.isEmpty()) {
             changes.add(new Change.WeightsSet(vhost.name(), exchange.name(), weights));
         }
         return changes;

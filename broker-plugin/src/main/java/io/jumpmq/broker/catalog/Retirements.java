@@ -7,7 +7,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The running {@linkplain Retirement retirements} of a virtual host. The catalog's loop changes them; any thread reads. */
+/**
+ * The running {@linkplain Retirement retirements} of a virtual host. The catalog's loop changes them; any thread reads.
+ */
 public final class Retirements {
     private static final Comparator<Retirement> OLDEST_FIRST =
             Comparator.comparingLong(Retirement::ringEpoch).thenComparingLong(Retirement::queueId);

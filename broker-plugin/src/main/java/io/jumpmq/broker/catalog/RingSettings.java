@@ -12,7 +12,9 @@ public final class RingSettings {
     static final String ORDERED = "ordered";
     static final String TIMEOUT = "ordered-timeout";
 
-    /** How long a queue may be without consumers before it {@linkplain Retirement retires}, in milliseconds; 0: forever. */
+    /**
+     * How long a queue may be without consumers before it {@linkplain Retirement retires}, in milliseconds; 0: forever.
+     */
     public static final String RETIRE_AFTER = "retire-after";
 
     /** The policy keys; the arguments have the prefix {@code x-}. */

@@ -94,7 +94,9 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
                 && source.deleteAfterCount().isEmpty();
     }
 
-    /** Whether a message that no queue takes is discarded. If a destination queue is missing, the shovel fails instead. */
+    /**
+     * Whether a message that no queue takes is discarded. If a destination queue is missing, the shovel fails instead.
+     */
     public boolean mayDiscard() {
         return ackMode != AckMode.ON_CONFIRM && target.end().queue() == null;
     }

@@ -54,7 +54,8 @@ public record ShovelUri(
      * Parses the URI of a key such as {@code src-uri}.
      *
      * @param isLocal whether the end's protocol is {@code local}, which means this broker whatever the host is
-     * @throws AmqpException PRECONDITION_FAILED. The text never quotes the URI, since any part of a malformed one may be a password
+     * @throws AmqpException PRECONDITION_FAILED. The text never quotes the URI, since any part of a malformed one may
+     *     be a password
      */
     static ShovelUri parse(String key, String text, boolean isLocal) {
         Matcher parts = SYNTAX.matcher(text);

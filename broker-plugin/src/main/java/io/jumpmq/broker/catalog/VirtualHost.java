@@ -376,8 +376,9 @@ public final class VirtualHost {
     }
 
     /**
-     * Finds the queues of a message: through bindings between exchanges, each visited once; through alternate exchanges; by
-     * its own routing key and those of its CC and BCC headers. A delayed exchange sends a message with a delay to its holding queue.
+     * Finds the queues of a message: through bindings between exchanges, each visited once; through alternate
+     * exchanges; by its own routing key and those of its CC and BCC headers. A delayed exchange sends a message with a
+     * delay to its holding queue.
      *
      * @throws AmqpException when a CC or BCC header is not an array of strings, or a plugin's type of exchange fails
      */

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Routes each message along exactly one binding. Bindings are numbered in the order of their creation; their keys play no part. */
+/**
+ * Routes each message along exactly one binding. Bindings are numbered in the order of their creation; their keys play
+ * no part.
+ */
 final class OneBindingRouter implements Router {
     /** Chooses a binding's number, from 0 to {@code bindings - 1}. */
     interface Choice {

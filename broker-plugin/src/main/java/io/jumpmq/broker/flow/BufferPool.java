@@ -38,7 +38,10 @@ public final class BufferPool {
      * budget. Any thread may call it.
      */
     interface Owner {
-        /** Whether the shared memory has room for {@code more}. Of the {@code usedBytes}, the asking connection holds {@code ownBytes}. */
+        /**
+         * Whether the shared memory has room for {@code more}. Of the {@code usedBytes}, the asking connection holds
+         * {@code ownBytes}.
+         */
         boolean hasRoom(long usedBytes, long ownBytes, long more);
 
         /** Whether the first waiting connection may start to exceed the shared memory. */
@@ -166,7 +169,10 @@ public final class BufferPool {
             }
         }
 
-        /** Whether the connection may buffer this many more bytes. If not, it asks again after a release, and every second. */
+        /**
+         * Whether the connection may buffer this many more bytes. If not, it asks again after a release, and every
+         * second.
+         */
         public boolean mayTake(long more) {
             boolean may = bytes + more <= FREE_BYTES || hasRoom(more);
             if (!may) {
@@ -233,7 +239,10 @@ public final class BufferPool {
             isExcused = true;
         }
 
-        /** Called every second: whether the connection holds memory that others wait for, and has made no progress for too long. */
+        /**
+         * Called every second: whether the connection holds memory that others wait for, and has made no progress for
+         * too long.
+         */
         public boolean stalls() {
             if (reportedBytes > 0) {
                 owner.changed();

@@ -67,7 +67,9 @@ public final class ConnectionMemory {
         return limitBytes / 4 * 9 + limitBytes;
     }
 
-    /** The limit for one connection's input: five eighths of the base limit, or more if the largest message needs it. */
+    /**
+     * The limit for one connection's input: five eighths of the base limit, or more if the largest message needs it.
+     */
     public long maxBytes() {
         return Math.max(limitBytes - limitBytes / 8 * 3, all.messageBytes());
     }
@@ -115,8 +117,8 @@ public final class ConnectionMemory {
     }
 
     /**
-     * Counts messages that wait for an alarm to end; a negative amount releases them. They do not count towards the budget, where they
-     * would prolong the alarm. Any thread.
+     * Counts messages that wait for an alarm to end; a negative amount releases them. They do not count towards the
+     * budget, where they would prolong the alarm. Any thread.
      */
     public void park(long bytes) {
         long after = parkedBytes.addAndGet(bytes);
@@ -127,8 +129,8 @@ public final class ConnectionMemory {
     }
 
     /**
-     * Counts a message that outlives its connection, if there is memory for it. These have a limit of their own, so that they never
-     * make a live connection wait. Any thread.
+     * Counts a message that outlives its connection, if there is memory for it. These have a limit of their own, so
+     * that they never make a live connection wait. Any thread.
      */
     public boolean tryAddOrphan(long bytes) {
         if (orphanBytes.addAndGet(bytes) > limitBytes / 2) {

@@ -5,7 +5,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Wakes waiters when a condition may have changed. A waiter registers first and then checks, so that it misses no change. Any thread. */
+/**
+ * Wakes waiters when a condition may have changed. A waiter registers first and then checks, so that it misses no
+ * change. Any thread.
+ */
 public final class Signal {
     private final Set<Runnable> waiters = new LinkedHashSet<>();
     private volatile boolean hasWaiters;

@@ -68,7 +68,9 @@ final class LocalConsumers {
                 : Resumed.REFUSED;
     }
 
-    /** Gives a suspended consumer another subscriber and a new number. Returns {@link Resumed#REFUSED} if it has left. */
+    /**
+     * Gives a suspended consumer another subscriber and a new number. Returns {@link Resumed#REFUSED} if it has left.
+     */
     long replace(long number, Loop from, Resumption.Consumer resumed) {
         LocalConsumer old = byNumber.remove(number);
         if (old == null) {

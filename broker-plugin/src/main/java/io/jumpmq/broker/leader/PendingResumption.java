@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 
-/** A resumption that is not answered yet, and what it needs from the log: its claimed messages and its origin's stamps. */
+/**
+ * A resumption that is not answered yet, and what it needs from the log: its claimed messages and its origin's stamps.
+ */
 final class PendingResumption {
 
     final Loop from;

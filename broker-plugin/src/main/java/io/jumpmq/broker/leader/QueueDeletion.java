@@ -25,8 +25,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Deletes a local queue on request, by {@code x-expires} or by auto-delete. The queue decides, because only its loop can check a
- * condition and stop accepting messages in one step; the catalog records the decision afterwards. Belongs to the queue's loop.
+ * Deletes a local queue on request, by {@code x-expires} or by auto-delete. The queue decides, because only its loop
+ * can check a condition and stop accepting messages in one step; the catalog records the decision afterwards. Belongs
+ * to the queue's loop.
  *
  * <pre>
  * OPEN     -> PROPOSED  the conditions hold; all further work for the queue waits
@@ -147,7 +148,10 @@ final class QueueDeletion {
         }
     }
 
-    /** Runs {@code then} at once, or, if an auto-delete queue has lost its last consumer, once it is deleted or known to stay. */
+    /**
+     * Runs {@code then} at once, or, if an auto-delete queue has lost its last consumer, once it is deleted or known to
+     * stay.
+     */
     void consumersLeft(ConsumerExit exit, Runnable then) {
         if (!hasLostLastConsumer) {
             then.run();

@@ -65,7 +65,10 @@ final class QueueMailbox {
 
     // The methods from here on run on the queue's loop.
 
-    /** Whether work may run at once. Per-message callers check this, and then call {@link #worked}, to avoid an allocation. */
+    /**
+     * Whether work may run at once. Per-message callers check this, and then call {@link #worked}, to avoid an
+     * allocation.
+     */
     boolean isOpen() {
         return isOpen;
     }

@@ -5,7 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Defers actions, such as confirms, until a queue's earlier writes are safe. If the leader stops first, each action's fallback runs instead. Use it only on the queue's loop. */
+/**
+ * Defers actions, such as confirms, until a queue's earlier writes are safe. If the leader stops first, each action's
+ * fallback runs instead. Use it only on the queue's loop.
+ */
 final class SafetyWaits {
     private final MessageLog log;
 

@@ -25,7 +25,9 @@ public final class Loop {
     /** The most batches in one turn, after which the thread serves other work such as sockets. */
     private static final int BATCHES_PER_TURN = 64;
 
-    /** A turn takes no further batch from other loops after this many messages, which are a few milliseconds of work. */
+    /**
+     * A turn takes no further batch from other loops after this many messages, which are a few milliseconds of work.
+     */
     private static final int MESSAGES_PER_TURN = 4096;
 
     private static final int MAILBOX_CHUNK = 256;
@@ -140,7 +142,10 @@ public final class Loop {
         deliver(batch);
     }
 
-    /** Runs {@code action} in a turn of its own in about {@code delayMillis}, unless the timer is cancelled. See also {@link Timers}. */
+    /**
+     * Runs {@code action} in a turn of its own in about {@code delayMillis}, unless the timer is cancelled. See also
+     * {@link Timers}.
+     */
     public Timer schedule(Runnable action, long delayMillis) {
         Scheduled scheduled = new Scheduled(action);
         scheduled.pending = thread.schedule(scheduled, delayMillis);

@@ -3,7 +3,10 @@ package io.jumpmq.broker.runtime;
 import java.io.IOException;
 import java.util.List;
 
-/** The files of a data directory as they were at one moment. They stay readable, and take disk space, until it is closed. */
+/**
+ * The files of a data directory as they were at one moment. They stay readable, and take disk space, until it is
+ * closed.
+ */
 public interface Backup {
     /** The size of a part, except the last one of a file. */
     int PART_BYTES = 1 << 20;

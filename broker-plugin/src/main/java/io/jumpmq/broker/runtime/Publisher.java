@@ -155,8 +155,8 @@ public final class Publisher {
 
     /**
      * The id sources of the deduplication windows that a message will meet: those of these queues and, for a delayed
-     * exchange, those of the queues that it reaches after its delay. If it meets none, but a fence may still reroute it,
-     * they are those of all queues in the virtual host.
+     * exchange, those of the queues that it reaches after its delay. If it meets none, but a fence may still reroute
+     * it, they are those of all queues in the virtual host.
      */
     public Set<IdSource> idSources(Message message, QueuePort[] queues) {
         Set<IdSource> sources = Set.of();
@@ -214,8 +214,8 @@ public final class Publisher {
     }
 
     /**
-     * Finishes a message for which {@link #route} has found no queue. On a node, {@code unroutable} runs at once. A router first
-     * updates its catalog, and may find queues after all: then {@code routed} gets their answer instead.
+     * Finishes a message for which {@link #route} has found no queue. On a node, {@code unroutable} runs at once. A
+     * router first updates its catalog, and may find queues after all: then {@code routed} gets their answer instead.
      */
     public void sendUnrouted(
             ChannelCounters counters,

@@ -247,8 +247,8 @@ public final class QueueRegistry {
     // Operations on all local queues.
 
     /**
-     * Has the queues look for consumers that hang or limit their throughput. Call it every few seconds, from one thread at
-     * a time.
+     * Has the queues look for consumers that hang or limit their throughput. Call it every few seconds, from one thread
+     * at a time.
      *
      * @return the queues that were reviewed, which include all that have stuck keys
      */

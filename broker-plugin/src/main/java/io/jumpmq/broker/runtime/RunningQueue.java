@@ -9,7 +9,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A queue's leader, with the calls that only the {@link QueueRegistry} makes. Any thread may call them, unless stated. */
+/**
+ * A queue's leader, with the calls that only the {@link QueueRegistry} makes. Any thread may call them, unless stated.
+ */
 public interface RunningQueue extends QueueLeader {
     /** Creates leaders. */
     interface Factory {

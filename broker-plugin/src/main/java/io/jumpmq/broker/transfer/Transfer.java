@@ -9,11 +9,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the messages of a {@link Source} to a {@link Target} in their order, and acknowledges each only after the target
- * has accepted it. A crash can therefore duplicate a message, but not lose it. A transfer and its parts belong to one loop.
+ * Sends the messages of a {@link Source} to a {@link Target} in their order, and acknowledges each only after the
+ * target has accepted it. A crash can therefore duplicate a message, but not lose it. A transfer and its parts belong
+ * to one loop.
  *
- * <p>Many messages are in flight at once. After a failure nothing more is sent, so that no further message overtakes the
- * failed one. A target that may refuse one message and accept the next sends them {@linkplain Sending#ALONE alone}.
+ * <p>Many messages are in flight at once. After a failure nothing more is sent, so that no further message overtakes
+ * the failed one. A target that may refuse one message and accept the next sends them {@linkplain Sending#ALONE alone}.
  *
  * <pre>
  * RUNNING -> FAILING    the target has not accepted a message

@@ -61,7 +61,9 @@ public final class Keys {
         };
     }
 
-    /** Turns lines into keys. A blank line is the empty key, except after the last key, where editors leave such lines. */
+    /**
+     * Turns lines into keys. A blank line is the empty key, except after the last key, where editors leave such lines.
+     */
     private static final class Lines implements TextStream.LineHandler {
         private final Taker taker;
 

@@ -8,7 +8,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** The format options of {@code ctl} and {@code queues}: {@code --format} as in JumpMQ's commands, and those of RabbitMQ's tools. */
+/**
+ * The format options of {@code ctl} and {@code queues}: {@code --format} as in JumpMQ's commands, and those of
+ * RabbitMQ's tools.
+ */
 public final class OutputOptions {
     /** How a command prints its rows. */
     public enum Style {

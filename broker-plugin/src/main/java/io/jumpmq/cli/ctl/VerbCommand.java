@@ -25,7 +25,10 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A command in the style of RabbitMQ's tools: a verb with arguments, and the options, formats and exit codes that they share. */
+/**
+ * A command in the style of RabbitMQ's tools: a verb with arguments, and the options, formats and exit codes that they
+ * share.
+ */
 @Command(
         mixinStandardHelpOptions = true,
         exitCodeOnInvalidInput = CtlException.USAGE,

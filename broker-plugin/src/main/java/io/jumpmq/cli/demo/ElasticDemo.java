@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * {@code jumpmq demo elastic}: consumers join and leave while messages are in flight. An elastic queue and a plain queue
- * get the same messages and the same changes, and the consumers record what they process.
+ * {@code jumpmq demo elastic}: consumers join and leave while messages are in flight. An elastic queue and a plain
+ * queue get the same messages and the same changes, and the consumers record what they process.
  */
 final class ElasticDemo {
     private static final int CONSUMERS = 12;

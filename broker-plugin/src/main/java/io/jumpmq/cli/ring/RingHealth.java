@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a live ring's destinations, as text and as fields for JSON. Destinations have the names that {@link RingFile}
- * gives them. A broker of an earlier version reports no states; nothing is printed about them then.
+ * The state of a live ring's destinations, as text and as fields for JSON. Destinations have the names that {@link
+ * RingFile} gives them. A broker of an earlier version reports no states; nothing is printed about them then.
  */
 final class RingHealth {
     /** The health of a ring file, which has no queues behind it. */

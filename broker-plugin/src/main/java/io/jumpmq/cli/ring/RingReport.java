@@ -149,8 +149,8 @@ public final class RingReport {
     }
 
     /**
-     * Keeps a name on its line and in its column: each control character becomes one visible character, and bidirectional
-     * controls are escaped before the column is measured.
+     * Keeps a name on its line and in its column: each control character becomes one visible character, and
+     * bidirectional controls are escaped before the column is measured.
      */
     static String printable(String text) {
         return InertWriter.escape(text.replaceAll("\\p{Cc}", "\uFFFD"));

@@ -14,7 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What the first lines of a key file look like when they are read as a table. Each character of a line stands for one byte.
+ * What the first lines of a key file look like when they are read as a table. Each character of a line stands for one
+ * byte.
  *
  * @param firstLine the index of the first row, after any title
  * @param rows the complete rows, including any header; at least one

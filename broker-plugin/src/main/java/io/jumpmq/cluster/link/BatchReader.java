@@ -4,7 +4,9 @@ import io.jumpmq.broker.node.Incarnation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
-/** Receives the batches of a {@link BatchWriter}. Rejects one that is out of sequence or meant for another incarnation. */
+/**
+ * Receives the batches of a {@link BatchWriter}. Rejects one that is out of sequence or meant for another incarnation.
+ */
 public final class BatchReader {
     private final Fragments fragments = new Fragments(Integer.MAX_VALUE);
     private final Incarnation self;

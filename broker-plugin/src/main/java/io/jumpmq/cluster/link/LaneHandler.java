@@ -4,7 +4,9 @@ import io.netty.buffer.ByteBuf;
 
 /** Receives the events of a lane, in order and on its loop. An exception from it closes only that lane. */
 public interface LaneHandler {
-    /** The peer was unreachable and has returned, so this lane is about to open. May be called more than once, or never. */
+    /**
+     * The peer was unreachable and has returned, so this lane is about to open. May be called more than once, or never.
+     */
     default void expected() {}
 
     /** The lane is open, and messages may be sent. */

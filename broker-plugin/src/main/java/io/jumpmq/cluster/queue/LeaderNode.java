@@ -47,7 +47,10 @@ final class LeaderNode {
 
     private final Backpressure backpressure;
 
-    /** The number of the newest lane. All LeaderNode objects of this process share the counter, so a node's lane numbers keep rising even if its object is discarded and created again. */
+    /**
+     * The number of the newest lane. All LeaderNode objects of this process share the counter, so a node's lane numbers
+     * keep rising even if its object is discarded and created again.
+     */
     private final AtomicLong lanes;
 
     private final Runnable onLinkIdle;
@@ -139,7 +142,8 @@ final class LeaderNode {
     }
 
     /**
-     * Handles a leader's request that this loop register its consumers and deliveries again. It is ignored if the local catalog does not show that node as the queue's leader yet; the leader will ask again.
+     * Handles a leader's request that this loop register its consumers and deliveries again. It is ignored if the local
+     * catalog does not show that node as the queue's leader yet; the leader will ask again.
      */
     void resumptionRequested(Loop loop, long id) {
         RemoteQueue leader = queues.get(id);
@@ -179,7 +183,10 @@ final class LeaderNode {
                 dropped.sum());
     }
 
-    /** Counts messages that could not be sent to the node and whose loss no publisher learns of: publishes without confirms, and direct replies. */
+    /**
+     * Counts messages that could not be sent to the node and whose loss no publisher learns of: publishes without
+     * confirms, and direct replies.
+     */
     void countDropped(DropReason reason, Object place, long messages) {
         dropped.add(messages);
         drops.count(reason, place, messages);

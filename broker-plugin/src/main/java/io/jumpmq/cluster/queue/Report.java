@@ -1,6 +1,9 @@
 package io.jumpmq.cluster.queue;
 
-/** The kinds of record from a leader's node to an origin. Each begins with the id of a queue, consumer or request, or with 0 if it concerns the whole node. */
+/**
+ * The kinds of record from a leader's node to an origin. Each begins with the id of a queue, consumer or request, or
+ * with 0 if it concerns the whole node.
+ */
 enum Report {
     /** Stands for the codes that are no longer in use. */
     RETIRED,

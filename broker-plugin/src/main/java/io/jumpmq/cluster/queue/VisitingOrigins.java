@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * deliveries that were suspended when its last lane broke.
  */
 final class VisitingOrigins {
-    /** An origin is forgotten this long after its last lane has closed, which is long after any older link has timed out. */
+    /**
+     * An origin is forgotten this long after its last lane has closed, which is long after any older link has timed
+     * out.
+     */
     private static final long FORGET_MILLIS = 600_000;
 
     /**

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Makes a follower equal to its leader while the queue keeps serving: deletes what the leader lacks, then sends what the follower
- * lacks from the leader's store, lowest position first.
+ * Makes a follower equal to its leader while the queue keeps serving: deletes what the leader lacks, then sends what
+ * the follower lacks from the leader's store, lowest position first.
  *
- * <p>The store answers as of the moment that it was asked. So while a request is in flight, the queue's new records are held
- * back, and sent after the answer.
+ * <p>The store answers as of the moment that it was asked. So while a request is in flight, the queue's new records are
+ * held back, and sent after the answer.
  */
 final class CatchUp {
 

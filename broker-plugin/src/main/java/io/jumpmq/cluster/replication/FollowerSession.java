@@ -107,7 +107,10 @@ final class FollowerSession {
         return lane.isBacklogged();
     }
 
-    /** Notes the last mark that the majority has flushed, and returns for how long this follower has been behind the majority. */
+    /**
+     * Notes the last mark that the majority has flushed, and returns for how long this follower has been behind the
+     * majority.
+     */
     long trail(long mark) {
         long now = shared.runningMillis();
         if (flushed >= majorityMark) {

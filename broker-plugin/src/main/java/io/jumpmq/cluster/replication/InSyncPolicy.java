@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * Rule numbers refer to {@code docs/decisions/0012-replication.md}.
  */
 final class InSyncPolicy {
-    /** A follower is slow when it has not flushed a record this long after the majority, not counting pauses of the leader. */
+    /**
+     * A follower is slow when it has not flushed a record this long after the majority, not counting pauses of the
+     * leader.
+     */
     private static final long SLOW_MILLIS = 500;
 
     /**

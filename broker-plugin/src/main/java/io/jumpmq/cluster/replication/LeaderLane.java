@@ -22,7 +22,10 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Carries the records of all queues that one loop leads to one loop of a follower. It reconnects while any queue needs it. */
+/**
+ * Carries the records of all queues that one loop leads to one loop of a follower. It reconnects while any queue needs
+ * it.
+ */
 final class LeaderLane implements LaneHandler {
 
     /**

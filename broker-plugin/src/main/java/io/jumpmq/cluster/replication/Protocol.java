@@ -21,7 +21,10 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 final class Protocol {
     /** The records from the leader. The ordinal is the type, so new ones go last. */
     enum Request {
-        /** Opens a session, which replicates one queue. It contains the queue's id, the leader epoch, the replica's key in the follower's store, and the replica's generation, which rises whenever it may have lost data. */
+        /**
+         * Opens a session, which replicates one queue. It contains the queue's id, the leader epoch, the replica's key
+         * in the follower's store, and the replica's generation, which rises whenever it may have lost data.
+         */
         BEGIN,
         END,
         /** Stores a message. */
@@ -43,7 +46,8 @@ final class Protocol {
         /** Stores an elastic queue's table of bucket assignments. */
         TABLE,
         /**
-         * Records how far the replica has caught up: the leader epoch, and a counter of the turns in which the leader wrote to the queue's log. All those writes have been sent before this record.
+         * Records how far the replica has caught up: the leader epoch, and a counter of the turns in which the leader
+         * wrote to the queue's log. All those writes have been sent before this record.
          */
         PROGRESS
     }

@@ -172,7 +172,10 @@ final class ReplicaLoop {
         }
     }
 
-    /** Runs an action soon. All queues share the timer, which slows down if they are many, so that it cannot crowd out their work. */
+    /**
+     * Runs an action soon. All queues share the timer, which slows down if they are many, so that it cannot crowd out
+     * their work.
+     */
     void reviewSoon(Runnable review) {
         if (reviews.isEmpty()) {
             loop.schedule(this::review, reviewDelayMillis);

@@ -1,6 +1,6 @@
 /**
- * Copies a queue's log from its leader to its followers. The catalog decides who leads and who is in sync; this package decides
- * when a record is safe. All of a replica's state belongs to one loop, in every role.
+ * Copies a queue's log from its leader to its followers. The catalog decides who leads and who is in sync; this package
+ * decides when a record is safe. All of a replica's state belongs to one loop, in every role.
  *
  * <pre>
  * queue -> ReplicatingLog -> the leader's store

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs {@link Gossip} with a socket and timers, to broadcast catalog changes to the routers and to track which routers are up.
+ * Runs {@link Gossip} with a socket and timers, to broadcast catalog changes to the routers and to track which routers
+ * are up.
  */
 final class GossipEndpoint implements GossipOutput {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
@@ -203,7 +204,8 @@ final class GossipEndpoint implements GossipOutput {
     }
 
     /**
-     * Whether a router runs release 0.2.0, which cannot read newer catalog changes. Always false if this process reports 0.2.0 too, as development builds after that release do.
+     * Whether a router runs release 0.2.0, which cannot read newer catalog changes. Always false if this process
+     * reports 0.2.0 too, as development builds after that release do.
      */
     boolean isOlder(Member member) {
         RouterIdentity router = RouterIdentity.of(member);

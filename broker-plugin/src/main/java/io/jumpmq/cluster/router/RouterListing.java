@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the routers for operators. Their states come from gossip. Their log indexes come from the nodes that hold their
- * uplinks: if each router gossiped its own, one change would cause a thousand broadcasts.
+ * Lists the routers for operators. Their health comes from gossip. How far each has applied the catalog's log comes
+ * from the node that it is connected to: if routers gossiped that, every catalog change would cause one broadcast per
+ * router.
  */
 final class RouterListing {
     private static final long ASK_MILLIS = 1_000;

@@ -81,7 +81,10 @@ final class LeaderRequests {
         return answer;
     }
 
-    /** Repeats a request while leaders change, and returns the first complete result, or else the last one before the timeout. */
+    /**
+     * Repeats a request while leaders change, and returns the first complete result, or else the last one before the
+     * timeout.
+     */
     <R> R retry(R first, Supplier<R> again, Predicate<R> isComplete, long timeoutMillis) {
         long deadline = node.clock().nowMillis() + timeoutMillis;
         R result = first;

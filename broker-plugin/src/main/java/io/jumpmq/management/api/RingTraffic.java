@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a ring has routed on all nodes together. Each node counts the messages of its own publishers and reports them as a
- * {@link #part}; an instance is the sum of the parts. Not thread-safe.
+ * What a ring has routed on all nodes together. Each node counts the messages of its own publishers and reports them as
+ * a {@link #part}; an instance is the sum of the parts. Not thread-safe.
  */
 final class RingTraffic {
     private static final HexFormat HEX = HexFormat.of();

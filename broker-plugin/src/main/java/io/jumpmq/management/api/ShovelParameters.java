@@ -81,7 +81,10 @@ public final class ShovelParameters {
         }
     }
 
-    /** Administrators may read and change the shovels of every virtual host; other users only where they have permissions. */
+    /**
+     * Administrators may read and change the shovels of every virtual host; other users only where they have
+     * permissions.
+     */
     static boolean mayManage(Call call, String vhost) {
         return call.isAdministrator() || call.user().mayEnter(vhost);
     }

@@ -71,7 +71,9 @@ final class DefinitionImport {
     private final ImportCommands commands = new ImportCommands();
     private final ImportReport report = new ImportReport();
 
-    /** The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too. */
+    /**
+     * The queues and exchanges that were skipped, as their virtual host, kind and name: their bindings are skipped too.
+     */
     private final Set<List<String>> skipped = new HashSet<>();
 
     /** The file's policies that make rings ordered. */

@@ -20,15 +20,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the arguments that JSON would change, such as byte arrays and timestamps, through an export. They appear twice: in
- * {@code arguments}, for people and for RabbitMQ, and in a further field as an AMQP 0-9-1 field table in Base64.
+ * Carries the arguments that JSON would change, such as byte arrays and timestamps, through an export. They appear
+ * twice: in {@code arguments}, for people and for RabbitMQ, and in a further field as an AMQP 0-9-1 field table in
+ * Base64.
  */
 final class EncodedArguments {
     private static final String FIELD = "encoded_arguments";
 
     private EncodedArguments() {}
 
-    /** Adds the field to an exported queue, exchange or binding if any of its arguments needs it, and returns the element. */
+    /**
+     * Adds the field to an exported queue, exchange or binding if any of its arguments needs it, and returns the
+     * element.
+     */
     static Map<String, @Nullable Object> addTo(Map<String, @Nullable Object> element, FieldTable arguments) {
         Map<String, @Nullable Object> inexact = new LinkedHashMap<>(arguments.toMap());
         inexact.values().removeIf(EncodedArguments::survivesJson);

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs conditions that the broker's core only counts or flags: memory and disk alarms, dropped messages, and queues
- * that make no progress.
+ * with stuck keys.
  */
 public final class AlarmLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.alarm");

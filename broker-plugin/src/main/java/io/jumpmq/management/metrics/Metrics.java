@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The node's metrics. They include RabbitMQ's names and labels, so that its dashboards work, and JumpMQ's own metrics
- * of rings, loops and memory. Series for single queues or connections appear only on request, and their number is
- * limited.
+ * of rings, loops and memory. RabbitMQ's series for single queues or connections appear only on request. JumpMQ's own
+ * series for single rings, elastic queues and queues with stuck keys are part of {@code /metrics}. The number of both
+ * is limited.
  */
 final class Metrics {
     private static final String RABBITMQ = "rabbitmq_";
@@ -57,7 +58,9 @@ final class Metrics {
         this.stores = node.dataDirectory() != null;
     }
 
-    /** The metrics of {@code /metrics}: sums over all queues, channels and connections. */
+    /**
+     * The metrics of {@code /metrics}: RabbitMQ's, summed over all queues, channels and connections, and JumpMQ's own.
+     */
     MetricSnapshots aggregated() {
         MetricFamilies rabbit = ofNode("aggregated");
         totals.addTo(rabbit);

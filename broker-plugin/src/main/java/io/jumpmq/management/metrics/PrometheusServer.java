@@ -36,8 +36,9 @@ import org.xnio.StreamConnection;
 import org.xnio.channels.AcceptingChannel;
 
 /**
- * Serves what needs no login: metrics for Prometheus ({@code /metrics}, {@code /metrics/per-object}, {@code /metrics/detailed}), and
- * probes for orchestrators ({@code /health/live}, {@code /health/ready}). Probes do not wait behind scrapes.
+ * Serves what needs no login: metrics for Prometheus ({@code /metrics}, {@code /metrics/per-object}, {@code
+ * /metrics/detailed}), and probes for orchestrators ({@code /health/live}, {@code /health/ready}). Probes do not wait
+ * behind scrapes.
  */
 public final class PrometheusServer implements AutoCloseable {
     /** The limits on running and waiting scrapes. */

@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Metrics of quorum queues. Every node counts the unhealthy queues of the whole cluster, since a queue that is down has no leader to
- * report it. Lag and counters cover the queues that this node leads.
+ * Metrics of quorum queues. Every node counts the unhealthy queues of the whole cluster, since a queue that is down has
+ * no leader to report it. Lag and counters cover the queues that this node leads.
  */
 final class ReplicationMetrics {
     private static final String TERM = "Epoch of a quorum queue, or the sum over those that this node leads";

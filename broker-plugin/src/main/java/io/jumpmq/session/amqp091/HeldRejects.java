@@ -11,10 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds back a consumer's rejects until it is clear whether they report failures or begin an orderly stop. This is for
  * clients that {@linkplain Handshake.Client#rejectsBeforeCancel reject their prefetched deliveries before they cancel}.
- * They do so in the order of the tags, without a pause or another frame in between, but each frame may arrive on its own.
+ * They do so in the order of the tags, without a pause or another frame in between, but each frame may arrive on its
+ * own.
  *
- * <p>The consumer gets no deliveries meanwhile, because they could overtake a rejected message of the same key. Belongs to
- * its connection's loop.
+ * <p>The consumer gets no deliveries meanwhile, because they could overtake a rejected message of the same key. Belongs
+ * to its connection's loop.
  */
 final class HeldRejects {
     /** The longest pause between two frames of an orderly stop. */

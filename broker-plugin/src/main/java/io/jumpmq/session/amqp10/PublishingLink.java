@@ -229,7 +229,10 @@ final class PublishingLink implements LinkMachine {
         }
     }
 
-    /** A message that arrived during an alarm. It is published afterwards even if the client has detached the link by then. */
+    /**
+     * A message that arrived during an alarm. It is published afterwards even if the client has detached the link by
+     * then.
+     */
     private final class ParkedMessage implements PublishGate.Parked {
         private final Delivery delivery;
         private final Message message;

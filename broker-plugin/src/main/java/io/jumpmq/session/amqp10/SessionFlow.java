@@ -97,7 +97,8 @@ final class SessionFlow {
     // The incoming window.
 
     /**
-     * Counts a received transfer. During an alarm the incoming window is 0 or 1, so any transfer exhausts it and the window must be announced again.
+     * Counts a received transfer. During an alarm the incoming window is 0 or 1, so any transfer exhausts it and the
+     * window must be announced again.
      */
     void received() {
         nextIncomingId++;

@@ -53,7 +53,8 @@ final class Termini {
     /**
      * Checks a source before anything is declared for it.
      *
-     * @throws AmqpException NOT_IMPLEMENTED for a browser, a message filter, and a durable or shared subscription to an exchange
+     * @throws AmqpException NOT_IMPLEMENTED for a browser, a message filter, and a durable or shared subscription to an
+     *     exchange
      */
     static void requireSupported(Source asked) {
         boolean subscribes = isSubscription(asked);

@@ -5,7 +5,8 @@ import io.jumpmq.store.disk.MarkFile;
 import java.io.IOException;
 
 /**
- * A marker file that says that a store repair may have lost messages, or the records that messages were deleted. It stays until the node has reported the loss to its cluster.
+ * A marker file that says that a store repair may have lost messages, or the records that messages were deleted. It
+ * stays until the node has reported the loss to its cluster.
  */
 public final class LostDataMark extends MarkFile {
     public static final String NAME = "repaired";

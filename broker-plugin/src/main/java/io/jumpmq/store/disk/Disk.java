@@ -40,7 +40,10 @@ public interface Disk {
     /** Deletes a file if it exists. */
     void delete(String name) throws IOException;
 
-    /** Deletes a file, and may reuse its blocks for the file that is {@linkplain #create created} next under another name. */
+    /**
+     * Deletes a file, and may reuse its blocks for the file that is {@linkplain #create created} next under another
+     * name.
+     */
     default void recycle(String name, String next) throws IOException {
         delete(name);
     }
@@ -70,7 +73,10 @@ public interface Disk {
             }
         }
 
-        /** Returns when everything written so far is durable, provided that no flush has failed: see {@link FailStopDisk}. */
+        /**
+         * Returns when everything written so far is durable, provided that no flush has failed: see {@link
+         * FailStopDisk}.
+         */
         void flush() throws IOException;
 
         void truncate(long size) throws IOException;

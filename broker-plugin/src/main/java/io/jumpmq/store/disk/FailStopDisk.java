@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets no flush in a directory succeed after one has failed, whichever file, descriptor or thread it uses.
  *
- * <p>Linux reports a failed write-back once, and then treats the unwritten pages as clean. A later flush therefore succeeds without
- * writing them, and so does one that runs at the same time as the flush that receives the error. So the first failure is kept, and a
- * flush returns only when the other running flushes of its file have ended too.
+ * <p>Linux reports a failed write-back once, and then treats the unwritten pages as clean. A later flush therefore
+ * succeeds without writing them, and so does one that runs at the same time as the flush that receives the error. So
+ * the first failure is kept, and a flush returns only when the other running flushes of its file have ended too.
  */
 public final class FailStopDisk extends ForwardingDisk {
     private static final class Flush {

@@ -121,7 +121,9 @@ public final class DiskMessageStore implements MessageStore {
         flusher.start();
     }
 
-    /** Ids of all queues that have messages or may still get some. A deleted queue counts until its deletion is flushed. */
+    /**
+     * Ids of all queues that have messages or may still get some. A deleted queue counts until its deletion is flushed.
+     */
     public Set<Long> queues() {
         Set<Long> ids = queues.ids();
         ids.addAll(segments.index().queues());

@@ -190,7 +190,10 @@ final class OutgoingConnection {
         return name == null ? null : Path.of(name);
     }
 
-    /** The encoded properties of the message that the reader is delivering. The client's decoded form loses their types and order. */
+    /**
+     * The encoded properties of the message that the reader is delivering. The client's decoded form loses their types
+     * and order.
+     */
     byte[] lastProperties() {
         return Arrays.copyOfRange(lastHeader, HEADER_PREFIX_BYTES, lastHeader.length);
     }

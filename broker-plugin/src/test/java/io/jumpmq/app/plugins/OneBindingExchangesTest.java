@@ -18,7 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** x-modulus-hash and x-random. The expected queues are Erlang's {@code phash2(Keys, 134217728)}, modulo the number of bindings. */
+/**
+ * x-modulus-hash and x-random. The expected queues are Erlang's {@code phash2(Keys, 134217728)}, modulo the number of
+ * bindings.
+ */
 class OneBindingExchangesTest {
     private static final List<String> QUEUES = List.of("e", "d", "c", "b", "a");
 

@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Commands and changes are stored on disk and exchanged with nodes of other versions, so their bytes never change. The files
- * beside this test hold a sample of every type and variant, with the name of each field: a field that is added, removed or
- * reordered fails here, even if it swaps places with a field of the same type.
+ * Commands and changes are stored on disk and exchanged with nodes of other versions, so their bytes never change. The
+ * files beside this test hold a sample of every type and variant, with the name of each field: a field that is added,
+ * removed or reordered fails here, even if it swaps places with a field of the same type.
  */
 class FrozenBytesTest {
     private static final HexFormat HEX = HexFormat.of();

@@ -93,7 +93,10 @@ class CoalescingTest {
         assertThat(windowsPaused).isBetween(1, 500);
     }
 
-    /** A consumer with a prefetch of one answers in each round; a publisher sends a hundred times its bytes, at a pace of its own. */
+    /**
+     * A consumer with a prefetch of one answers in each round; a publisher sends a hundred times its bytes, at a pace
+     * of its own.
+     */
     @Test
     void aClientThatWaitsForEachAnswerIsNotDelayedBesideAStream() {
         Coalescing.Source publisher = new Coalescing.Source();

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Urgent messages pass the backlog of a quorum queue, whether that is in memory or paged out. Their bodies begin with "u". */
+/**
+ * Urgent messages pass the backlog of a quorum queue, whether that is in memory or paged out. Their bodies begin with
+ * "u".
+ */
 class QuorumPriorityTest {
     private final PagingTest.PagingLog log = new PagingTest.PagingLog();
     private QueueUnderTest test = queue(Rules.plain());

@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Adapts the real queue to {@link QueueSubject}. */
+/**
+ * Drives the production {@link MessageQueue} through {@link QueueSubject} and records its outputs, so that a test can
+ * compare it with a reference model.
+ */
 final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, MessageLog {
     private final MessageQueue queue;
     private final List<String> events = new ArrayList<>();
@@ -239,7 +242,7 @@ final class RealQueue implements QueueSubject, ConsumerEndpoint, QueueOutput, Me
 
     @Override
     public void returned(QueueEntry entry) {
-        // The model does not have this call.
+        // Not recorded: the reference model has no matching event to compare it with.
     }
 
     @Override

@@ -9,7 +9,9 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Dead letters without credit or without a reachable target wait in the log, and the queue keeps its limits meanwhile. */
+/**
+ * Dead letters without credit or without a reachable target wait in the log, and the queue keeps its limits meanwhile.
+ */
 class WaitingDeadLettersTest {
     private final PagingTest.PagingLog log = new PagingTest.PagingLog();
 

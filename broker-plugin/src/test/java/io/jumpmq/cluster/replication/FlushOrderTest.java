@@ -8,7 +8,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The test takes each step of the replicas' store threads itself, so that messages arrive between any write and its flush. */
+/**
+ * The test takes each step of the replicas' store threads itself, so that messages arrive between any write and its
+ * flush.
+ */
 class FlushOrderTest extends ThreeReplicas {
     private static final int STEPS = 150;
 

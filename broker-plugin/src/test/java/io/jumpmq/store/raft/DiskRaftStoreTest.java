@@ -291,7 +291,10 @@ class DiskRaftStoreTest {
         assertThat(size).isLessThan(20_000);
     }
 
-    /** The flush of the entries, of the snapshot's file or of its manifest fails; the power fails at each step of the next start. */
+    /**
+     * The flush of the entries, of the snapshot's file or of its manifest fails; the power fails at each step of the
+     * next start.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})
     void aStartAfterAFailedFlushReliesOnNothingThatIsOnlyInThePageCache(int flushes) throws IOException {

@@ -51,7 +51,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Damages the files of a killed node in one place. On restart the node must refuse to start, serve every confirmed message, or quarantine the unreadable ones, whichever the offline store check predicted. If it refuses, a repair must make the store usable again.
+ * Damages the files of a killed node in one place. On restart the node must refuse to start, serve every confirmed
+ * message, or quarantine the unreadable ones, whichever the offline store check predicted. If it refuses, a repair must
+ * make the store usable again.
  */
 class StoreDamageTest {
     private static final long SEGMENT = 1 << 16;
@@ -298,7 +300,10 @@ class StoreDamageTest {
         }
     }
 
-    /** Repairs the store, then checks that no damage remains and that the surviving confirmed messages are unchanged. At most one may be lost, or one segment of them if a file was removed, truncated or zeroed. */
+    /**
+     * Repairs the store, then checks that no damage remains and that the surviving confirmed messages are unchanged. At
+     * most one may be lost, or one segment of them if a file was removed, truncated or zeroed.
+     */
     private static void repair(String round, StoreFiles files, Life life) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
             assertThat(store.repair()).as(round).isNotEmpty();

@@ -145,8 +145,8 @@ public enum HashAlgorithm {
     public abstract long hash(long key);
 
     /**
-     * The hash of a floating-point key. All but {@link #RABBITMQ} hash its IEEE 754 bytes, not its text: Java 19 changed
-     * what {@link Double#toString(double)} writes, and nodes must agree across Java versions.
+     * The hash of a floating-point key. All but {@link #RABBITMQ} hash its IEEE 754 bytes, not its text: Java 19
+     * changed what {@link Double#toString(double)} writes, and nodes must agree across Java versions.
      */
     public abstract long hash(double key);
 

@@ -2,7 +2,10 @@ package io.jumpmq.ring.hash;
 
 import java.util.List;
 
-/** The bucket that RabbitMQ's modulus-hash exchange chooses. It is not consistent: most keys move when the bucket count changes. */
+/**
+ * The bucket that RabbitMQ's modulus-hash exchange chooses. It is not consistent: most keys move when the bucket count
+ * changes.
+ */
 public final class ModulusHash {
     private ModulusHash() {}
 

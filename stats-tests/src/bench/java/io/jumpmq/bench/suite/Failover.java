@@ -15,8 +15,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Kills the leader of a quorum queue, while a publisher on another node waits for each confirm. Measures the longest time
- * between two confirms, and fails if a confirmed message is missing afterwards.
+ * Kills the leader of a quorum queue, while a publisher on another node waits for each confirm. Measures the longest
+ * time between two confirms, and fails if a confirmed message is missing afterwards.
  */
 final class Failover implements Workload {
     private static final int LEADER = 3;

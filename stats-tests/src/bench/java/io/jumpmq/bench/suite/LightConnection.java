@@ -16,7 +16,10 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import javax.net.SocketFactory;
 
-/** An AMQP 0-9-1 connection with one channel. It has no thread and no heartbeats, so that one process can hold thousands. */
+/**
+ * An AMQP 0-9-1 connection with one channel. It has no thread and no heartbeats, so that one process can hold
+ * thousands.
+ */
 final class LightConnection {
     private static final byte[] PROTOCOL_HEADER = {'A', 'M', 'Q', 'P', 0, 0, 9, 1};
     private static final int FRAME_BYTES = 131_072;

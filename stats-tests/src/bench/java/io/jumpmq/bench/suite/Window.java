@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The measured seconds of a steady load. The broker's CPU is read whenever the client reports a second, so connecting, the
- * warm-up and disconnecting do not count.
+ * The measured seconds of a steady load. The broker's CPU is read whenever the client reports a second, so connecting,
+ * the warm-up and disconnecting do not count.
  */
 final class Window {
     private static final Pattern TIME = Pattern.compile("\\btime +([\\d.]+) s, sent");

@@ -48,7 +48,10 @@ class AutoBalanceTest {
                 .isLessThan(2);
     }
 
-    /** Each of the hottest keys can keep only one thread busy. Moving all other keys away from them would overload the rest. */
+    /**
+     * Each of the hottest keys can keep only one thread busy. Moving all other keys away from them would overload the
+     * rest.
+     */
     @Test
     void keysThatAreTooHotForOneThreadDelayOnlyThemselves() {
         // The backlog of the hot keys is more than half of the messages in the queue.

@@ -35,8 +35,8 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * The broker's real elastic queue with 12 simulated consumers. 500 messages a second arrive at random, and their work is
- * exponentially distributed. Times are in milliseconds since the start.
+ * The broker's real elastic queue with 12 simulated consumers. 500 messages a second arrive at random, and their work
+ * is exponentially distributed. Times are in milliseconds since the start.
  */
 final class Fleet {
     static final int CONSUMERS = 12;

@@ -220,7 +220,9 @@ final class Simulation {
         }
     }
 
-    /** Runs until the condition holds, which it tests every 100 ms, or until the time is over. Returns whether it holds. */
+    /**
+     * Runs until the condition holds, which it tests every 100 ms, or until the time is over. Returns whether it holds.
+     */
     boolean runUntil(BooleanSupplier condition, long maxMillis) {
         for (long end = nowMillis + maxMillis; !condition.getAsBoolean(); run(100)) {
             if (nowMillis >= end) {

@@ -19,8 +19,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes as bytes, for the journal and for snapshots: a tag, then the record's components in order. The format of a tag never
- * changes, so everything that was ever recorded can be read; different fields need a new tag.
+ * Changes as bytes, for the journal and for snapshots: a tag, then the record's components in order. The format of a
+ * tag never changes, so everything that was ever recorded can be read; different fields need a new tag.
  */
 public final class ChangeCodec {
     /** Records from before nodes had ids do not store the node on which an object was declared. */
@@ -175,7 +175,8 @@ public final class ChangeCodec {
     }
 
     /**
-     * Checks that a change can be recorded: it fits into {@value Change#MAX_BYTES} bytes, and its texts are valid Unicode.
+     * Checks that a change can be recorded: it fits into {@value Change#MAX_BYTES} bytes, and its texts are valid
+     * Unicode.
      *
      * @throws AmqpException PRECONDITION_FAILED if it cannot
      */

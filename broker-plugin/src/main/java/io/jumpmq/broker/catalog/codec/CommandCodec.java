@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands as bytes, for the cluster's log: a tag, then the record's components in order. The format of a tag never changes;
- * different fields need a new tag.
+ * Commands as bytes, for the cluster's log: a tag, then the record's components in order. The format of a tag never
+ * changes; different fields need a new tag.
  */
 public final class CommandCodec {
     private static final Codec<Command.SetTopicPermission> TOPIC_PERMISSION = StoredTopicPermission.CODEC.map(

@@ -30,7 +30,10 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The stored format of each type of field in a command or a change. Numbers are big-endian; an {@code int} takes 8 bytes. */
+/**
+ * The stored format of each type of field in a command or a change. Numbers are big-endian; an {@code int} takes 8
+ * bytes.
+ */
 final class FieldCodecs {
     /** A length of 4 bytes, then the bytes. */
     private static final Codec<byte[]> BYTES =
@@ -216,7 +219,9 @@ final class FieldCodecs {
         }
     }
 
-    /** A topic permission is stored as it was given. Compiling its patterns needs the names of the user and the vhost. */
+    /**
+     * A topic permission is stored as it was given. Compiling its patterns needs the names of the user and the vhost.
+     */
     record StoredTopicPermission(String vhost, String user, String exchange, String write, String read) {
         static final Codec<StoredTopicPermission> CODEC = RecordCodec.of(StoredTopicPermission.class);
 

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives a codec from a record's declaration: its components in order, each in the format that {@link FieldCodecs} has for its
- * type. The declaration is therefore the stored format, which {@code FrozenBytesTest} pins.
+ * Derives a codec from a record's declaration: its components in order, each in the format that {@link FieldCodecs} has
+ * for its type. The declaration is therefore the stored format, which {@code FrozenBytesTest} pins.
  */
 public final class RecordCodec<R> {
     private record Field(Method accessor, Codec<@Nullable Object> codec) {}

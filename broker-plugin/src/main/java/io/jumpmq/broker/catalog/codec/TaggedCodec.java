@@ -10,8 +10,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the records of a sealed interface: a tag of one byte, which identifies the record's type, then its fields. Filled once,
- * in a static initializer; after that any thread may use it.
+ * Encodes the records of a sealed interface: a tag of one byte, which identifies the record's type, then its fields.
+ * Filled once, in a static initializer; after that any thread may use it.
  */
 final class TaggedCodec<T> {
     private final Map<Class<?>, BiConsumer<ByteBuf, T>> writers = new HashMap<>();

@@ -13,9 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes which catalog changes a router of release 0.2.0 can read. Routers are not cluster members, so an old router
- * does not keep the catalog version from rising. A node therefore withholds newer changes that routing does not need,
- * and refuses commands that would produce newer changes that it does need.
+ * Describes which catalog changes a router of release 0.2.0 can read. The cluster enables new kinds of change without
+ * waiting for routers to be upgraded. If routing does not depend on such a change, a node withholds it from an old
+ * router. If routing does, the node refuses the command that would produce it.
  */
 public final class OlderRouters {
     /** The highest tag in {@link ChangeCodec} that release 0.2.0 knows. */
@@ -24,8 +24,9 @@ public final class OlderRouters {
     private OlderRouters() {}
 
     /**
-     * Whether this change must be withheld from a 0.2.0 router, which gets a snapshot instead. A snapshot lists ring
-     * waits one by one, in a form that it can read.
+     * Whether this change must be withheld from a 0.2.0 router, which gets a catalog snapshot instead. These are the
+     * changes to shovels, those that record a loss of order, and those that begin or end several ring waits at once.
+     * The router still learns of the waits, because the snapshot has a separate change for each.
      */
     public static boolean omits(Change change) {
         return change instanceof Change.WaitsBegun

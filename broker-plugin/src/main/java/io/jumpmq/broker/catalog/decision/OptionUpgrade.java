@@ -22,7 +22,10 @@ import java.util.stream.Stream;
  * delivery limit.
  */
 public final class OptionUpgrade {
-    /** The first version that has {@link Balance#AUTO}. An older node refuses it in a declaration, and cannot read it in a policy. */
+    /**
+     * The first version that has {@link Balance#AUTO}. An older node refuses it in a declaration, and cannot read it in
+     * a policy.
+     */
     private static final int AUTO_BALANCE = 6;
 
     private OptionUpgrade() {}

@@ -75,7 +75,10 @@ public final class CatalogActor implements CatalogLog.Machine {
         log.attach(this);
     }
 
-    /** Sets whether users' commands are answered only when all live nodes have applied them, unless {@code x-await} is given. */
+    /**
+     * Sets whether users' commands are answered only when all live nodes have applied them, unless {@code x-await} is
+     * given.
+     */
     public void awaitAll(boolean all) {
         awaitsAll = all;
     }
@@ -222,7 +225,9 @@ public final class CatalogActor implements CatalogLog.Machine {
                 answer);
     }
 
-    /** Deletes the transient queues and exchanges of this node's earlier incarnations; completes when that is durable. */
+    /**
+     * Deletes the transient queues and exchanges of this node's earlier incarnations; completes when that is durable.
+     */
     public CompletableFuture<List<Change>> releaseEarlierIncarnations() {
         return administer(List.of(new Command.ReleaseNode(node)));
     }
@@ -235,7 +240,8 @@ public final class CatalogActor implements CatalogLog.Machine {
     /**
      * Runs an operator's commands: all of them, or none. Any thread.
      *
-     * @return completed when the changes are durable; exceptionally with a {@link RefusedCommandException} when a command is
+     * @return completed when the changes are durable; exceptionally with a {@link RefusedCommandException} when a
+     *     command is
      *     refused, with an {@link AmqpException} when they cannot be recorded
      */
     public CompletableFuture<List<Change>> administer(List<Command> commands, String user) {

@@ -139,7 +139,9 @@ public record ReplicaSet(
                 && inSync.stream().noneMatch(reachesMinimum);
     }
 
-    /** False when no replica is in sync: the queue is down until a candidate is chosen, or an operator forces a leader. */
+    /**
+     * False when no replica is in sync: the queue is down until a candidate is chosen, or an operator forces a leader.
+     */
     public boolean hasLeader() {
         return inSync.contains(leader.node());
     }

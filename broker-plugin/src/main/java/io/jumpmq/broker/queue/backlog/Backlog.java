@@ -94,7 +94,10 @@ public interface Backlog {
     /** Visits the messages in memory. */
     void forEachHeld(Consumer<QueueEntry> visitor);
 
-    /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
+    /**
+     * Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the
+     * log.
+     */
     void clear(Consumer<QueueEntry> held);
 
     /** If the footprint in memory exceeds {@code keepBytes}, pages out the messages that will leave last. */

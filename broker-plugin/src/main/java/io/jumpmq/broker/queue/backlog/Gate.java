@@ -173,7 +173,10 @@ public final class Gate {
 
     // The log.
 
-    /** The stored format: the gate's position, then the first position, the end and the time of each release, in 8 bytes each. */
+    /**
+     * The stored format: the gate's position, then the first position, the end and the time of each release, in 8 bytes
+     * each.
+     */
     public byte[] encode() {
         ByteBuffer out = ByteBuffer.allocate((1 + 3 * releases.size()) * Long.BYTES);
         out.putLong(position);

@@ -69,7 +69,10 @@ final class PagedPositions {
         first = isFirstRun() ? runs.firstKey() : tailFirst;
     }
 
-    /** Splits the range that contains a position; what precedes the position becomes a run. Returns whether there was such a range. */
+    /**
+     * Splits the range that contains a position; what precedes the position becomes a run. Returns whether there was
+     * such a range.
+     */
     boolean remove(long position) {
         Map.Entry<Long, Long> run = runs.floorEntry(position);
         long start;

@@ -219,7 +219,10 @@ public final class PagedSequence {
         return entry;
     }
 
-    /** Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the log. */
+    /**
+     * Removes all messages; {@code held} receives those that were in memory. The caller deletes the others from the
+     * log.
+     */
     public void clear(Consumer<QueueEntry> held) {
         while (heldCount > 0) {
             held.accept(take());

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 public interface QueueOutput extends ForwardOutput {
-    /** The delivery limit of a quorum queue for which neither an argument nor a policy sets one; {@link Integer#MAX_VALUE}: none. */
+    /**
+     * The delivery limit of a quorum queue for which neither an argument nor a policy sets one; {@link
+     * Integer#MAX_VALUE}: none.
+     */
     default int defaultDeliveryLimit() {
         return Integer.MAX_VALUE;
     }

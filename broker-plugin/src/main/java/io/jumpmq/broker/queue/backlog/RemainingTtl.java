@@ -4,8 +4,8 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 
 /**
- * Carries the rest of a message's time to live from one queue to the next, without changing its properties. It is a header,
- * because it has to cross nodes. The next queue removes it.
+ * Carries the rest of a message's time to live from one queue to the next, without changing its properties. It is a
+ * header, because it has to cross nodes. The next queue removes it.
  */
 public final class RemainingTtl {
     private static final String HEADER = "x-jumpmq-ttl";

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The paged-out messages of a {@link DelayBacklog}. The log's index has no due times, so a queue that starts reads all its messages
- * once; until that scan ends, any of them may be the first. One load is in flight at most.
+ * The paged-out messages of a {@link DelayBacklog}. The log's index has no due times, so a queue that starts reads all
+ * its messages once; until that scan ends, any of them may be the first. One load is in flight at most.
  */
 final class DelayPaging {
 

@@ -2,7 +2,10 @@ package io.jumpmq.broker.queue.delay;
 
 import java.util.Arrays;
 
-/** A min-heap of messages by due time, then by position, in 16 bytes each. It grows and shrinks in chunks, so it is never copied. */
+/**
+ * A min-heap of messages by due time, then by position, in 16 bytes each. It grows and shrinks in chunks, so it is
+ * never copied.
+ */
 public final class DueHeap {
     public static final int ENTRY_BYTES = 2 * Long.BYTES;
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Claimable {
     /**
-     * Turns a ready message into an outstanding delivery, because an earlier leader has delivered it. Returns {@code Resumed.REFUSED} if
-     * it is not ready.
+     * Turns a ready message into an outstanding delivery, because an earlier leader has delivered it. Returns {@code
+     * Resumed.REFUSED} if it is not ready.
      *
      * @param stored the message, as read from the log
      */

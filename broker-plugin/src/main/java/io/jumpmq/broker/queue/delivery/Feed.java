@@ -11,8 +11,8 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which message leaves a {@code Backlog} next, and for which consumer. It drops what is expired or over the length limit, and
- * loads what is paged out.
+ * Decides which message leaves a {@code Backlog} next, and for which consumer. It drops what is expired or over the
+ * length limit, and loads what is paged out.
  */
 public interface Feed {
     void adopt(QueueSettings settings, long nowMillis);

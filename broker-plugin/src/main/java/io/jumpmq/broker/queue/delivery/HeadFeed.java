@@ -15,7 +15,10 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import org.jspecify.annotations.Nullable;
 
-/** Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each message. */
+/**
+ * Feeds all consumers from the head of a {@link PriorityBacklog}. Their {@link Dispatcher} chooses one for each
+ * message.
+ */
 public final class HeadFeed implements Feed {
     /**
      * A queue that only grows keeps this much of its head in memory, so that a new consumer gets messages while the
@@ -171,7 +174,10 @@ public final class HeadFeed implements Feed {
         return !ready.next().isStopped();
     }
 
-    /** Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could alternate forever. */
+    /**
+     * Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could
+     * alternate forever.
+     */
     private void readAhead(boolean hasDelivered) {
         if (consumers.count() > 0
                 && storage.pagedOut.count() > 0

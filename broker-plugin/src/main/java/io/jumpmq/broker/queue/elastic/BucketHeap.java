@@ -50,7 +50,10 @@ public final class BucketHeap {
         return last;
     }
 
-    /** The bucket with the lowest position among those that pass a test, or {@link #NONE}. Costs O(1) for each that fails. */
+    /**
+     * The bucket with the lowest position among those that pass a test, or {@link #NONE}. Costs O(1) for each that
+     * fails.
+     */
     public int first(IntPredicate test) {
         int slot = search(0, test);
         return slot == NONE ? NONE : buckets[slot];
@@ -67,7 +70,10 @@ public final class BucketHeap {
         return left == NONE || (right != NONE && positions[right] < positions[left]) ? right : left;
     }
 
-    /** Shows the buckets to a visitor by ascending position, until it returns false. The visitor must not change the heap. */
+    /**
+     * Shows the buckets to a visitor by ascending position, until it returns false. The visitor must not change the
+     * heap.
+     */
     public void visit(IntPredicate visitor) {
         int all = size;
         while (size > 0 && visitor.test(buckets[0])) {

@@ -9,22 +9,32 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides from one {@link LagMeter} measurement whether an elastic queue's consumers keep up, the main reason if they do not, and how many are needed. */
+/**
+ * Decides from one {@link LagMeter} measurement whether an elastic queue's consumers keep up, the main reason if they
+ * do not, and how many are needed.
+ */
 final class Diagnosis {
     /** The number of needed consumers assumes that they are busy for this share of their time. */
     private static final double UTILISATION = 0.85;
 
-    /** The estimate of needed consumers allows this long to clear the backlog, as a multiple of the tolerated lag (one second, or more if messages take long). */
+    /**
+     * The estimate of needed consumers allows this long to clear the backlog, as a multiple of the tolerated lag (one
+     * second, or more if messages take long).
+     */
     private static final int DRAIN = 120;
 
-    /** A member that is not stalled counts as lagging only if its oldest message has waited more than this multiple of the tolerated lag (see {@link LagMeter}). Shorter waits may be chance. */
+    /**
+     * A member that is not stalled counts as lagging only if its oldest message has waited more than this multiple of
+     * the tolerated lag (see {@link LagMeter}). Shorter waits may be chance.
+     */
     private static final int LASTING = 3;
 
     /** The share of a member's capacity that a bucket must need before its load is blamed for the member's lag. */
     private static final double HOT = 0.5;
 
     /**
-     * A member whose backlog is all in one bucket may get only one message per network round trip. It may then seem up to this many times slower than it is.
+     * A member whose backlog is all in one bucket may get only one message per network round trip. It may then seem up
+     * to this many times slower than it is.
      */
     private static final double ROUND_TRIPS = 4;
 
@@ -92,7 +102,8 @@ final class Diagnosis {
     }
 
     /**
-     * Whether hot keys occupy some members, most of the others are behind too, and there are busy buckets for a further consumer. The estimate from average message rates would ask for that consumer only much later.
+     * Whether hot keys occupy some members, most of the others are behind too, and there are busy buckets for a further
+     * consumer. The estimate from average message rates would ask for that consumer only much later.
      */
     private boolean hotKeysLeaveTooFewMembers() {
         int members = round.members().size();
@@ -125,7 +136,11 @@ final class Diagnosis {
                 && (!lag.member.isSlow || (!lag.isWidelyBehind && ROUND_TRIPS * lag.capacity > round.capacity()));
     }
 
-    /** Whether the bucket needs at least half of its member's capacity, and a third of that member's demand. For a slow member it must need a typical member's whole capacity, or half of that and over ten times the demand of the other buckets. */
+    /**
+     * Whether the bucket needs at least half of its member's capacity, and a third of that member's demand. For a slow
+     * member it must need a typical member's whole capacity, or half of that and over ten times the demand of the other
+     * buckets.
+     */
     private boolean bringsTooMuch(BucketLine line, MemberLag lag) {
         double demand = demandOf(line);
         double others = lag.lines.stream().mapToDouble(this::demandOf).sum() - demand;

@@ -22,8 +22,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds each member of an elastic queue from its own buckets, the oldest message first. A member that takes nothing delays no other.
- * Reasons: {@code docs/decisions/0014-elastic-queue.md}.
+ * Feeds each member of an elastic queue from its own buckets, the oldest message first. A member that takes nothing
+ * delays no other. Reasons: {@code docs/decisions/0014-elastic-queue.md}.
  */
 public final class ElasticFeed implements Feed {
     /**

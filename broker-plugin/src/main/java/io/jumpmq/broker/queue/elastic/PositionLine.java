@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ascending positions of one bucket's paged-out messages, at two to three bytes each: linked chunks hold the gaps between them
- * as varints. Adding at either end and removing the first cost O(1); anything else rewrites one chunk.
+ * The ascending positions of one bucket's paged-out messages, at two to three bytes each: linked chunks hold the gaps
+ * between them as varints. Adding at either end and removing the first cost O(1); anything else rewrites one chunk.
  */
 public final class PositionLine {
     /** The value of {@link #first} for an empty line. */
@@ -63,7 +63,10 @@ public final class PositionLine {
             }
         }
 
-        /** Copies positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next free index. */
+        /**
+         * Copies positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next free
+         * index.
+         */
         int copy(long[] out, int from, int to) {
             long firstBefore = first;
             int startBefore = start;
@@ -100,7 +103,10 @@ public final class PositionLine {
                 .orElse(next);
     }
 
-    /** Copies the first positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next free index. */
+    /**
+     * Copies the first positions to {@code out} from index {@code from}, stopping at index {@code to}. Returns the next
+     * free index.
+     */
     public int copy(long[] out, int from, int to) {
         int at = from;
         for (Chunk chunk = head; chunk != null && at < to; chunk = chunk.next) {

@@ -66,8 +66,8 @@ public interface MessageLog {
     void load(long[] positions, int maxBytes, int ticket);
 
     /**
-     * Replaces an elastic queue's assignment table, which comes back as {@code LogListener.Recovered.table}. Nothing waits for it, and
-     * a crash may bring back an earlier table or none.
+     * Replaces an elastic queue's assignment table, which comes back as {@code LogListener.Recovered.table}. Nothing
+     * waits for it, and a crash may bring back an earlier table or none.
      *
      * @param table the log does not interpret it. The caller must not change the array afterwards
      */

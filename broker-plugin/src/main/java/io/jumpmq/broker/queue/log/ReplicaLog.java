@@ -9,8 +9,9 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue's log on this node, with the operations that a replica needs. Calls are made on the queue's loop and take effect in
- * order; answers come on that loop. Deleting an absent position is harmless, and a deleted position may be put again.
+ * A queue's log on this node, with the operations that a replica needs. Calls are made on the queue's loop and take
+ * effect in order; answers come on that loop. Deleting an absent position is harmless, and a deleted position may be
+ * put again.
  */
 public interface ReplicaLog extends MessageLog {
     /**

@@ -31,8 +31,8 @@ public record Delivery(Message message, long position, int attempt, int acquired
     }
 
     /**
-     * Its {@code x-delivery-count}. With delayed retry only failures count, and a message that has come back without any
-     * has no count, as in RabbitMQ 4.3.
+     * Its {@code x-delivery-count}. With delayed retry only failures count, and a message that has come back without
+     * any has no count, as in RabbitMQ 4.3.
      */
     public @Nullable Long reportedCount(RetrySettings retry) {
         if (!retry.isEnabled()) {

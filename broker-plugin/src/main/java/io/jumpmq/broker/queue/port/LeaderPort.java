@@ -62,7 +62,10 @@ public interface LeaderPort extends QueuePort {
      */
     void checkpoint(Loop from, Receiver<QueueReply<Long>> answer);
 
-    /** Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced or closed. */
+    /**
+     * Stops deliveries to a consumer whose lane broke. It stays subscribed, and active if it is, until it is replaced
+     * or closed.
+     */
     void suspend(Loop from, long consumer);
 
     /** Records which remote origin has these fetched or claimed deliveries. Call it only on the leader's node. */

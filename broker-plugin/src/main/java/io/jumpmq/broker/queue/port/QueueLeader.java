@@ -108,6 +108,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     long resign();
 
-    /** Resigns, answers what still waits as unreachable, and frees its memory. The log keeps the messages. Harmless in any state. */
+    /**
+     * Resigns, answers what still waits as unreachable, and frees its memory. The log keeps the messages. Harmless in
+     * any state.
+     */
     void abandon();
 }

@@ -70,7 +70,9 @@ public interface QueuePort extends CreditSource {
      */
     void requireCredit(Loop from, long consumer, boolean required);
 
-    /** Changes a consumer's {@linkplain Subscription#prefetch prefetch limit}. It keeps the deliveries that it holds. */
+    /**
+     * Changes a consumer's {@linkplain Subscription#prefetch prefetch limit}. It keeps the deliveries that it holds.
+     */
     void setPrefetch(Loop from, long consumer, int prefetch);
 
     /**
@@ -195,8 +197,9 @@ public interface QueuePort extends CreditSource {
     }
 
     /**
-     * Has the queue check the request's conditions and, if they hold, delete itself from the catalog. It accepts no message or consumer
-     * between the check and the deletion. This node's catalog may apply the deletion after the answer.
+     * Has the queue check the request's conditions and, if they hold, delete itself from the catalog. It accepts no
+     * message or consumer between the check and the deletion. This node's catalog may apply the deletion after the
+     * answer.
      */
     void delete(Loop from, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer);
 

@@ -69,7 +69,8 @@ public record ElasticSnapshot(
      * One bucket.
      *
      * @param owner a member's id; null while no member is present, or buckets have no owners
-     * @param holder the id of the member whose consumer has its unsettled deliveries, even if that member has left. Null if there are
+     * @param holder the id of the member whose consumer has its unsettled deliveries, even if that member has left.
+     *     Null if there are
      *     none, or they were fetched
      * @param waitedMillis how long its owner has waited for the holder; -1 if no hand-over waits
      */
