@@ -210,7 +210,7 @@ final class Workload implements AutoCloseable {
         return known;
     }
 
-    /** Holds one queue's deliveries until it is told to acknowledge some. */
+    /** Holds one queue's deliveries until the test makes it acknowledge some. */
     private final class Taker extends DefaultConsumer {
         private record Held(long tag, String name) {}
 

@@ -22,8 +22,8 @@ public final class MessageWriter {
 
     /**
      * A message that is routed to many queues is written once for each. When those copies of its body exceed this size,
-     * the reader is told to keep the body, and later copies omit it. Smaller amounts are simply repeated, because a
-     * kept body takes memory until the next message arrives.
+     * the writer asks the reader to keep the body, and omits it from later copies. It repeats smaller amounts, because
+     * a kept body takes memory until the next message arrives.
      */
     private static final int MAX_COPIES_BYTES = 1 << 20;
 

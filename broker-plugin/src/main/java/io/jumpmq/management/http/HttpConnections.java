@@ -20,7 +20,7 @@ import org.xnio.StreamConnection;
  *
  * <p>A connection is a <i>stranger</i> while it has no authenticated request in progress. At the limit, a new
  * connection replaces the one that has been a stranger for longest. An attacker who opens sockets and sends nothing, or
- * sends slowly, therefore locks nobody out: a real client is a stranger for only some milliseconds. TLS sockets count
+ * sends slowly, therefore cannot lock out a real client, which authenticates within milliseconds. TLS sockets count
  * from the moment they are accepted.
  */
 public final class HttpConnections {

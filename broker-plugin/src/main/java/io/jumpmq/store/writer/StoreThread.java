@@ -15,8 +15,8 @@ public final class StoreThread {
     }
 
     /**
-     * Creates an executor that runs one task at a time. An uncaught exception fails the store, because whoever waits
-     * for that task would otherwise wait for ever.
+     * Creates an executor that runs one task at a time. An uncaught exception fails the store, because a queue that
+     * waits for that task would otherwise wait for ever.
      */
     public static ExecutorService executor(String what, StoreFailure failure) {
         return Executors.newSingleThreadExecutor(task -> {
