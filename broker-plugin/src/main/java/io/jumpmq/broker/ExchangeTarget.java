@@ -112,7 +112,7 @@ public final class ExchangeTarget implements Transfer.Target {
     }
 
     private Message exempt(Message message, QueuePort[] queues) {
-        Set<IdSource> sources = publisher.idSources(message, queues);
+        Set<IdSource> sources = publisher.idSources(queues);
         if (sources.isEmpty()) {
             return message;
         } else if (broker.catalog().cluster().allKnow(ClusterRecord.EXEMPTIONS)) {

@@ -7,7 +7,9 @@ import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.settings.IdSource;
 import io.jumpmq.broker.runtime.Publisher;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -82,20 +84,22 @@ public final class HeldDeliveries {
     }
 
     /**
-     * Returns the message to publish to these queues. It gets an {@link Exemption} from deduplication if it has the id
-     * of an unsettled delivery.
+     * Returns the message to publish to these queues. It gets an {@link Exemption} from deduplication for each id that
+     * it shares with an unsettled delivery.
      */
     public Message exemptIfCopy(Message message, Publisher publisher, QueuePort[] queues) {
         if (newest == null) {
             return message;
         }
-        for (IdSource source : publisher.idSources(message, queues)) {
+        List<IdSource> shared = List.of();
+        for (IdSource source : publisher.idSources(queues)) {
             MessageId id = MessageId.of(message.header(), source);
             if (id != null && ids.computeIfAbsent(source, this::index).containsKey(id)) {
-                return Exemption.grant(message);
+                shared = shared.isEmpty() ? new ArrayList<>() : shared;
+                shared.add(source);
             }
         }
-        return message;
+        return shared.isEmpty() ? message : Exemption.grant(message, shared);
     }
 
     private Map<MessageId, Integer> index(IdSource source) {

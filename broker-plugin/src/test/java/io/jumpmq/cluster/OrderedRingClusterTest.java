@@ -76,9 +76,15 @@ class OrderedRingClusterTest extends ReplicationScenario {
         assertThat(consumer.held()).containsExactly("1", "2");
     }
 
-    @Test
-    void aConsumersCopyThatIsReroutedToADeduplicatingQueueIsNotDiscarded() throws IOException {
+    @ParameterizedTest(name = "the first queue deduplicates by another header: {0}")
+    @ValueSource(booleans = {false, true})
+    void aConsumersCopyThatIsReroutedToADeduplicatingQueueIsNotDiscarded(boolean firstDeduplicates) throws IOException {
         start("classic");
+        if (firstDeduplicates) {
+            Map<String, Object> other = Map.of("deduplication-window", 600_000, "deduplication-header", "other");
+            cluster.command(
+                    stable, new Command.SetPolicy(VHOST, Policy.of("o", "^a$", Policy.Target.QUEUES, 0, other, false)));
+        }
         Map<String, Object> window = Map.of("deduplication-window", 600_000);
         cluster.command(
                 stable, new Command.SetPolicy(VHOST, Policy.of("p", "^b$", Policy.Target.QUEUES, 0, window, false)));

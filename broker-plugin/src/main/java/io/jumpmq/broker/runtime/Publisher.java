@@ -154,30 +154,27 @@ public final class Publisher {
     }
 
     /**
-     * The id sources of the deduplication windows that a message will meet: those of these queues and, for a delayed
-     * exchange, those of the queues that it reaches after its delay. If it meets none, but a fence may still reroute
-     * it, they are those of all queues in the virtual host.
+     * The id sources of the deduplication windows that a message to these queues may meet. A delayed exchange or a
+     * fence routes the message again later, so it may then meet any window of the virtual host.
      */
-    public Set<IdSource> idSources(Message message, QueuePort[] queues) {
+    public Set<IdSource> idSources(QueuePort[] queues) {
         Set<IdSource> sources = Set.of();
+        boolean mayBeRerouted = fences != null;
         for (QueuePort port : queues) {
             QueueRecord queue = vhost.queue(port.name());
             if (queue != null
                     && (queue.isHolding() || queue.settings().deduplication().isEnabled())) {
                 sources = sources.isEmpty() ? new HashSet<>() : sources;
                 sources.add(queue.settings().deduplication().ids());
-                ExchangeRecord delayed =
-                        queue.isHolding() ? vhost.exchange(String.valueOf(queue.delayedExchange())) : null;
-                if (delayed != null) {
-                    vhost.routeDue(delayed, message, rerouting);
-                    rerouting
-                            .queueStream()
-                            .map(due -> due.settings().deduplication().ids())
-                            .forEach(sources::add);
-                }
+                mayBeRerouted |= queue.isHolding();
             }
         }
-        return sources.isEmpty() && fences != null ? vhost.idSources() : sources;
+        if (sources.isEmpty()) {
+            return mayBeRerouted ? vhost.idSources() : sources;
+        } else if (mayBeRerouted) {
+            sources.addAll(vhost.idSources());
+        }
+        return sources;
     }
 
     /** Counts a message that was routed to at least one queue. */

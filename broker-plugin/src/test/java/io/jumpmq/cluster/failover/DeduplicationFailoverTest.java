@@ -165,6 +165,48 @@ class DeduplicationFailoverTest extends FailoverScenario {
     }
 
     @Test
+    void aCopyIsStillCheckedByAQueueThatTakesItsIdsFromAnotherHeader() {
+        cluster.declareQuorum(Q, ARGUMENTS);
+        cluster.declare(THIRD, "next", false, Map.of(WINDOW, 60_000, "x-deduplication-header", "step"));
+        RecordingClient holder = connect().confirming();
+        for (String queue : List.of(Q, "next")) {
+            holder.call(
+                    new Method.QueueBind(queue, "amq.fanout", "", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        }
+        send(0, 1);
+        holder.consume(Q, 0, false).awaitDeliveries(1);
+
+        MessageProperties copy = withId("0", Map.of("step", "billed"));
+        holder.peer.publish(1, "amq.fanout", "", copy, "first");
+        holder.peer.publish(1, "amq.fanout", "", copy, "second");
+        cluster.run(1_000);
+
+        assertThat(holder.bodies()).containsExactly("0", "first", "second");
+        assertThat(drain("next")).containsExactly("first");
+    }
+
+    @Test
+    void aDelayedCopyPassesAWindowThatIsBoundDuringItsDelay() {
+        cluster.declareQuorum(Q, Map.of(WINDOW, 60_000, "x-deduplication-header", "step"));
+        RecordingClient holder = connect().confirming();
+        FieldTable fanout = FieldTable.of(Map.of("x-delayed-type", "fanout"));
+        holder.call(
+                new Method.ExchangeDeclare("later", "x-delayed-message", false, true, false, false, false, fanout),
+                Method.ExchangeDeclareOk.class);
+        MessageProperties original = SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("step", "1")));
+        holder.publish(Q, List.of("original"), original).awaitConfirms();
+        holder.consume(Q, 0, false).awaitDeliveries(1);
+
+        MessageProperties retry = original.with(FieldTable.of(Map.of("step", "1", "x-delay", 2_000)));
+        holder.peer.publish(1, "later", "", retry, "retry");
+        holder.ackAll();
+        holder.call(new Method.QueueBind(Q, "later", "", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        cluster.run(3_000);
+
+        assertThat(holder.bodies()).containsExactly("original", "retry");
+    }
+
+    @Test
     void aMessageRepublishedThroughARetryQueueIsNotDroppedAsADuplicate() {
         cluster.declareQuorum(Q, ARGUMENTS);
         cluster.declare(THIRD, "retry", false, ARGUMENTS);

@@ -87,7 +87,7 @@ public final class Deduplication {
     /** Whether {@link #discard} would discard a message. */
     public boolean isDuplicate(Message message, long nowMillis) {
         MessageId id = idOf(message);
-        return id != null && knows(id, message, nowMillis) && !Exemption.isGranted(message);
+        return id != null && knows(id, message, nowMillis) && !Exemption.isGranted(message, settings.ids());
     }
 
     /**
@@ -95,7 +95,7 @@ public final class Deduplication {
      * false, and does nothing, if the message has an {@link Exemption}.
      */
     public boolean discard(Message message, @Nullable PublishTicket ticket) {
-        if (Exemption.isGranted(message)) {
+        if (Exemption.isGranted(message, settings.ids())) {
             return false;
         }
         counters.countDuplicate();
