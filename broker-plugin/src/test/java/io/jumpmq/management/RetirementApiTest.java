@@ -70,6 +70,21 @@ class RetirementApiTest {
     }
 
     @Test
+    void deletingABindingWithdrawsADeferredBind() throws Exception {
+        GetResponse held = channel.basicGet("old", false);
+        api.post(PATH, OLD).expect(200);
+        channel.queueBind("old", "x", "2");
+        assertThat(api.get(PATH).json().at("/0/bind_deferred").asBoolean()).isTrue();
+
+        api.delete("bindings/%2F/e/x/q/new/2").expect(404);
+        api.delete("bindings/%2F/e/x/q/old/2").expect(204);
+        channel.basicAck(held.getEnvelope().getDeliveryTag(), false);
+
+        await().until(() -> api.get(PATH).json().isEmpty());
+        assertThat(api.get("rings/%2F/x").json().path("destinations")).hasSize(1);
+    }
+
+    @Test
     void badRequestsChangeNothing() {
         api.post(PATH, "{\"queues\": \"old\"}").expect(400);
         api.post(PATH, "{\"queues\": [\"old\", \"missing\"]}").expect(404);

@@ -56,6 +56,23 @@ public final class Retirements {
         Rings.require(vhost, exchange).setDetours(detours);
     }
 
+    /**
+     * The bindings that deferred binds will create when their retirements end. A client that names a binding by a hash
+     * of its arguments must be able to find these too, in order to remove them.
+     */
+    public List<Change.BindingAdded> deferredBindings(String vhost) {
+        return byQueue.values().stream()
+                .flatMap(one -> one.binds().stream()
+                        .map(bind -> new Change.BindingAdded(
+                                vhost,
+                                one.exchange(),
+                                DestinationKind.QUEUE,
+                                one.queue(),
+                                bind.key(),
+                                bind.arguments())))
+                .toList();
+    }
+
     List<Change> snapshot(String vhost) {
         return byQueue.values().stream()
                 .sorted(OLDEST_FIRST)

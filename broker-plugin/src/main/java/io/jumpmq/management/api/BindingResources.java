@@ -118,8 +118,12 @@ public final class BindingResources {
                 binding -> document(call, binding));
     }
 
+    /** The binding that the path names. It may be one that waits for the end of its queue's retirement. */
     private Change.BindingAdded one(Call call, DestinationKind kind) {
-        List<Change.BindingAdded> all = bindings(List.of(call.visibleVhost()), between(call, kind));
+        VirtualHost vhost = call.visibleVhost();
+        List<Change.BindingAdded> all = new ArrayList<>(vhost.retirements().deferredBindings(vhost.name()));
+        all.removeIf(between(call, kind).negate());
+        all.addAll(bindings(List.of(vhost), between(call, kind)));
         return named(all, call.at("key"), PropertiesKey::of)
                 .or(() -> named(all, call.at("key"), PropertiesKey::legacy))
                 .orElseThrow(HttpError::notFound);

@@ -5,6 +5,7 @@ import static io.jumpmq.session.amqp10.management.ManagementNode.ARGUMENTS;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.session.amqp10.types.MapSection;
 import io.jumpmq.session.amqp10.types.MapWriter;
 import io.jumpmq.session.amqp10.types.Percent;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -134,14 +136,21 @@ final class ManagementBindings {
         node.authorization().requireBinding(ends.source, ends.kind, ends.destination, ends.key);
     }
 
-    /** Finds the matching bindings on the catalog's loop, the only one that may read them. */
+    /**
+     * Finds the matching bindings on the catalog's loop, the only one that may read them. They include those that wait
+     * for the end of their queue's retirement.
+     */
     private void find(Ends ends, ManagementAnswer answer, Consumer<List<Change.BindingAdded>> then) {
+        VirtualHost vhost = node.vhost();
         node.context()
                 .broker()
                 .commands()
                 .look(
                         node.context().loop(),
-                        catalog -> catalog.bindings(node.vhost()).stream()
+                        catalog -> Stream.of(
+                                        catalog.bindings(vhost),
+                                        vhost.retirements().deferredBindings(vhost.name()))
+                                .flatMap(List::stream)
                                 .filter(ends::isOf)
                                 .toList(),
                         node.awaiting(answer, then::accept));

@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VhostLimits;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Peer;
 import io.jumpmq.security.Permission;
@@ -16,11 +17,13 @@ import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionListener;
 import io.jumpmq.session.ConnectionOutput;
 import io.jumpmq.session.ConnectionSettings;
+import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -32,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -242,6 +246,33 @@ class ManagementNodeTest {
         assertThat(bindings()).isEmpty();
         expect(204, "DELETE", "/exchanges/ring", null);
         assertThat(node.vhost().exchange("ring")).isNull();
+    }
+
+    @Test
+    void anUnbindWithdrawsABindThatWaitsForARetirement() {
+        expect(201, "PUT", "/queues/q%201", Map.of());
+        Map<String, Object> refusing = Map.of("x-max-length", 0, "x-overflow", "reject-publish");
+        expect(201, "PUT", "/queues/full", Map.of("arguments", refusing));
+        expect(204, "PUT", "/exchanges/ring", Map.of("type", "x-consistent-hash"));
+        expect(204, "POST", "/bindings", binding("1", Map.of()));
+        expect(
+                204,
+                "POST",
+                "/bindings",
+                Map.of("source", "ring", "destination_queue", "full", "binding_key", "1", "arguments", Map.of()));
+        Loop loop = node.loops().get(1);
+        QueueRecord retiring = node.vhost().requireQueue("q 1");
+        retiring.port()
+                .publish(loop, BasicFormat.INSTANCE.message("ring", new byte[1], MessageProperties.NONE, new byte[1]));
+        Command retire = new Command.RetireQueues("/", "ring", List.of("q 1"), OptionalLong.empty());
+        node.broker().commands().submit(loop, retire, "", false, outcome -> {});
+        node.settle();
+        expect(204, "POST", "/bindings", binding("2", Map.of()));
+        assertThat(node.vhost().retirements().of(retiring).binds()).hasSize(1);
+
+        expect(204, "DELETE", "/bindings/src=ring;dstq=q%201;key=2;args=", null);
+
+        assertThat(node.vhost().retirements().of(retiring).binds()).isEmpty();
     }
 
     @Test
