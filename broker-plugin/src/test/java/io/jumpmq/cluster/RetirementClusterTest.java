@@ -83,6 +83,25 @@ class RetirementClusterTest extends ReplicationScenario {
     }
 
     @Test
+    void aMessageThatMovesAgainAfterABrokenLinkIsFlaggedAsRedelivered() throws IOException {
+        start();
+        RingClient consumer = connect(homeOfB.broker()).consume("b", 0);
+        var unused = cluster.ask(stable, RingCommands.retire("a"));
+        cluster.await("a moved message", () -> {
+            consumer.listen();
+            return !consumer.held().isEmpty();
+        });
+        faults.breakLanes(leader, homeOfB);
+        cluster.await("the retirement has ended", () -> retirements().isEmpty());
+        run(2_000);
+
+        assertThat(consumer.held()).as("some messages have moved twice").hasSizeGreaterThan(published);
+        List<String> unflagged = new ArrayList<>(consumer.held());
+        consumer.redelivered.forEach(unflagged::remove);
+        assertThat(unflagged).doesNotHaveDuplicates();
+    }
+
+    @Test
     void aRetirementEndsAlthoughThePublisherIsFasterThanTheMove() throws IOException {
         // With this overflow mode, the retirement moves one message per round trip.
         start(Map.of("x-max-length", 1_000_000, "x-overflow", "reject-publish"));

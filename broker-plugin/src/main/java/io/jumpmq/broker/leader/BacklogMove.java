@@ -49,6 +49,12 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
      */
     private final Set<Long> exclusiveKeys = new HashSet<>();
 
+    /**
+     * The positions of the messages that a failed attempt may have brought to another queue after all. When they are
+     * sent again, they are flagged as redelivered.
+     */
+    private final Set<Long> possiblyMoved = new HashSet<>();
+
     /** The {@link Catalog#routingVersion} by which all messages in flight were routed. */
     private long routingVersion;
 
@@ -155,6 +161,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     @Override
     public void acknowledge(Delivery delivery) {
         failure = null;
+        possiblyMoved.remove(delivery.position());
         ring.retiredMessages().increment();
         mailbox.run(() -> core.acknowledge(delivery, loop.nowMillis()));
     }
@@ -208,10 +215,13 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
                     if (isExclusive) {
                         exclusiveKeys.remove(hash);
                     }
+                    if (outcome == PublishOutcome.UNKNOWN || sent.isResent()) {
+                        possiblyMoved.add(delivery.position());
+                    }
                     report(outcome, target, answer);
                     forwarder.countAnswer();
                 });
-        if (delivery.redelivered()) {
+        if (delivery.redelivered() || possiblyMoved.contains(delivery.position())) {
             publication.markResent();
         }
         target.port()
