@@ -11,14 +11,14 @@ public final class Fences {
     private final Supplier<RouteFence> factory;
     private final Map<String, RouteFence> byExchange = new HashMap<>(2);
 
-    /** At this number of fences, the idle ones are dropped. */
+    /** When there are this many fences, those without messages are dropped. */
     private int sweepAt = MAX_IDLE;
 
     public Fences(Supplier<RouteFence> factory) {
         this.factory = factory;
     }
 
-    /** Whether no message to this exchange is in a fence. */
+    /** Whether the fence for this exchange has no unanswered messages, or does not exist. */
     public boolean isIdle(String exchange) {
         RouteFence fence = byExchange.get(exchange);
         return fence == null || fence.isIdle();

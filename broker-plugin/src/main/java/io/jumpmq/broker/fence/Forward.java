@@ -59,8 +59,8 @@ final class Forward implements Publication.Settlement {
     }
 
     /**
-     * Whether the message is in flight to other queues, or with other queue epochs, than the current catalog would
-     * choose.
+     * Whether the message is in flight by an outdated route: the current catalog would choose other queues, or an
+     * ordered ring has moved keys to or from one of its queues since it was sent.
      */
     boolean isMisrouted(Function<Message, Route> router) {
         return open > 0 && !Arrays.equals(targets, remaining(router.apply(message())));
@@ -69,7 +69,7 @@ final class Forward implements Publication.Settlement {
     /**
      * Sends the message to these targets.
      *
-     * @param version the route's version, to which each target adds its own epoch
+     * @param version the catalog version by which it was routed. Each target gets a copy with that target's own epoch
      */
     void sendTo(Target[] newTargets, RouteVersion version, Loop loop) {
         targets = newTargets;
@@ -86,7 +86,10 @@ final class Forward implements Publication.Settlement {
         }
     }
 
-    /** See {@link RouteVersion#STALE}. */
+    /**
+     * Marks the copies in flight so that a queue refuses them if they are resent, because an earlier message of this
+     * fence was refused. See {@link RouteVersion#STALE}.
+     */
     void markStale() {
         for (Publication attempt : sent) {
             RouteVersion stamp = attempt.route();

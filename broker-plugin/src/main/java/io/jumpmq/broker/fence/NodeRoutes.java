@@ -7,11 +7,11 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.RouteVersion;
 
 /**
- * The {@link RouteSource} of a node, as opposed to a router: its own catalog. A node receives every change without
- * asking, so it catches up just by waiting.
+ * The {@link RouteSource} of a node, as opposed to a router. It routes by the node's own copy of the catalog. A node
+ * receives every change without asking, so it catches up just by waiting.
  */
 public record NodeRoutes(CatalogActor commands) implements RouteSource {
-    /** Equal to the time that publishes wait for a failover. */
+    /** How long to wait for the catalog to catch up. It equals the time that publishes wait for a failover. */
     private static final long TIMEOUT_MILLIS = 30_000;
 
     private static final long MAX_POLL_MILLIS = 64;

@@ -18,11 +18,13 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
      * One queue of a route.
      *
      * @param ring the name of the ordered ring that chose the queue, if one did
-     * @param epoch see {@link RouteVersion#epoch}
+     * @param epoch how often ordered rings had moved keys to or from the queue when it was chosen; see {@link
+     *     RouteVersion#epoch}
      */
     public record Target(QueuePort queue, @Nullable String ring, long epoch) {
         /**
-         * Whether a message that went to this target must not also go to the other, because it would be a duplicate.
+         * Whether sending a message to the other target as well would duplicate it. That is so if both are the same
+         * queue, or the same ordered ring chose both.
          */
         boolean covers(Target other) {
             return queue == other.queue || (ring != null && ring.equals(other.ring));
@@ -36,7 +38,7 @@ public record Route(long version, boolean isOrdered, Target[] targets) {
         return new Route(version, false, NO_TARGETS);
     }
 
-    /** The result of a routing. */
+    /** Creates the route to the queues that a virtual host's exchanges have chosen. */
     public static Route of(long version, VirtualHost.Routing routing) {
         Target[] targets = new Target[routing.queues().size()];
         for (int i = 0; i < targets.length; i++) {

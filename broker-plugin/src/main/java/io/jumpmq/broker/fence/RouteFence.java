@@ -18,13 +18,14 @@ import java.util.function.LongConsumer;
  *
  * <p>A message is sent at once, with a {@link RouteVersion}. Its queue refuses it as {@link PublishOutcome#STALE} if
  * the route is outdated. The fence then holds the message, and waits until the local copy of the catalog is up to date
- * (a <i>catch-up</i>). New messages are held too while they could overtake an earlier one of their key. That is so
- * after a refusal. It is also so when a catalog change gives a message in flight another route, because that message
- * may still be refused.
+ * (a <i>catch-up</i>). New messages are held too while they could overtake an earlier one of their key. They could
+ * after a refusal, and also when a catalog change gives a message in flight another route, because that message may
+ * still be refused.
  *
- * <p>A route is <i>current</i> if it comes from a catalog that was up to date when the message arrived: always on a
- * node, and on a router after a catch-up. Only an ordered ring refuses a current route. An unroutable message reaches
- * no node that could check its route, so it waits until the route is current.
+ * <p>A route is <i>current</i> if the local catalog was up to date when the message arrived. On a node that is always
+ * assumed; on a router it is known only after a catch-up. A queue refuses a current route only if an ordered ring has
+ * changed since. An unroutable message reaches no node that could check its route, so the fence holds it until the
+ * route is current.
  */
 public final class RouteFence {
     private static final long POLL_MILLIS = 1;
@@ -39,7 +40,10 @@ public final class RouteFence {
         CHANGED,
         /** Nothing is sent until all messages in flight are answered. */
         FLUSHING,
-        /** As {@link #FLUSHING}; then the refused ones are sent, once the catalog has caught up. */
+        /**
+         * A queue has refused a route. Nothing is sent until all messages in flight are answered and the local catalog
+         * has caught up. Then the refused messages are sent again.
+         */
         REFUSED
     }
 
@@ -55,7 +59,7 @@ public final class RouteFence {
     private State state = State.OPEN;
 
     /**
-     * The latest catalog version that is known to route the messages in flight to the queues that they were sent to.
+     * The latest catalog version that is known to give all messages in flight the same routes by which they were sent.
      */
     private long version = RouteSource.CHANGING;
 
@@ -91,7 +95,10 @@ public final class RouteFence {
         return unanswered.size() == 0;
     }
 
-    /** Sends a message, and settles its publication later; never with {@link PublishOutcome#STALE}. */
+    /**
+     * Sends a message, and later reports its outcome to its {@link Publication}. The outcome is never {@link
+     * PublishOutcome#STALE}, because such a message is routed again.
+     */
     public void send(Publication publication, Route route) {
         version = isIdle() ? route.version() : version;
         Forward forward = new Forward(this, unanswered.nextTag(), publication);

@@ -9,8 +9,8 @@ public interface RouteSource {
     long CHANGING = -1;
 
     /**
-     * The catalog's routing version. A {@link Route} is valid if this still equals the route's version after the route
-     * was computed.
+     * A number that changes whenever a catalog change affects routing. To be sure that a {@link Route} is valid, read
+     * this again after computing the route, and compare it with the route's version.
      */
     long version();
 
@@ -21,8 +21,8 @@ public interface RouteSource {
     boolean mayLag();
 
     /**
-     * The log index to send as {@code RouteVersion.routedAt}. Read it before the {@link #version} that validates a
-     * route.
+     * The index of the last entry of the catalog's log that this copy has applied, to be sent as {@code
+     * RouteVersion.routedAt}. Read it before the call of {@link #version} that validates the route.
      */
     long index();
 
@@ -30,9 +30,10 @@ public interface RouteSource {
     long nextRound();
 
     /**
-     * Brings the catalog up to date. {@code done} receives false if this process is cut off from its cluster.
+     * Brings this copy of the catalog up to date. {@code done} receives false if this process is cut off from its
+     * cluster.
      *
-     * @param outdated the version by which a route was refused, or could not be found
+     * @param outdated the {@link #version} that gave a route which a queue refused, or that gave no route
      */
     void catchUp(Loop from, long outdated, Receiver<Boolean> done);
 }

@@ -44,7 +44,7 @@ public final class BufferPool {
          */
         boolean hasRoom(long usedBytes, long ownBytes, long more);
 
-        /** Whether the first waiting connection may start to exceed the shared memory. */
+        /** Whether the first waiting connection may now become the one that is allowed to exceed the shared memory. */
         boolean admitsLeader();
 
         /** The most that one message may take. */
@@ -61,14 +61,20 @@ public final class BufferPool {
     private final AtomicLong heldBytes = new AtomicLong();
     private final Signal releases;
 
-    /** The leader, and then the accounts that wait, oldest first. Guarded by itself. */
+    /**
+     * The accounts that were refused memory, in the order of their requests. The first is the leader. Guarded by
+     * itself.
+     */
     private final Set<Account> line = new LinkedHashSet<>();
 
     private volatile @Nullable Account leader;
     private volatile boolean hasWaiters;
 
     /**
-     * Creates a pool. The leader's memory counts towards neither {@code smallLimitBytes} nor {@code hardLimitBytes}.
+     * Creates a pool. The memory of the leader (the first waiting connection) counts towards neither limit.
+     *
+     * @param smallLimitBytes the pool's total usage up to which small buffers may grow
+     * @param hardLimitBytes the pool's total usage above which buffers must not grow without permission
      */
     BufferPool(Owner owner, long smallLimitBytes, long hardLimitBytes, int stallSeconds, Signal releases) {
         this.owner = owner;
@@ -165,13 +171,13 @@ public final class BufferPool {
                 leaveLine();
             }
             if (releasedBytes > SMALL_BYTES) {
-                releases.fire(); // Waiters notice smaller releases at their next tick.
+                releases.fire(); // Smaller releases wake no one: waiting connections retry every second.
             }
         }
 
         /**
-         * Whether the connection may buffer this many more bytes. If not, it asks again after a release, and every
-         * second.
+         * Whether the connection may buffer this many more bytes. If not, it must ask again when memory is released,
+         * and once a second.
          */
         public boolean mayTake(long more) {
             boolean may = bytes + more <= FREE_BYTES || hasRoom(more);
@@ -195,7 +201,10 @@ public final class BufferPool {
             return heldBytes.get() - reportedBytes - (first == null || first == this ? 0 : first.reportedBytes);
         }
 
-        /** Adds this account to the waiting ones, and returns whether it is the leader. */
+        /**
+         * Adds this account to the waiting ones. Returns whether it is the first of them, and may exceed the shared
+         * memory.
+         */
         private boolean joinLine(long more) {
             hasAsked = true;
             if (refusedBytes == 0) {
@@ -234,7 +243,10 @@ public final class BufferPool {
             progressBytes += transferredBytes;
         }
 
-        /** Keeps the current second from counting towards a stall, because the broker itself makes the client wait. */
+        /**
+         * Keeps the current second from counting towards a stall. Call it when the client makes no progress because the
+         * broker itself makes it wait.
+         */
         public void excuse() {
             isExcused = true;
         }

@@ -3,26 +3,31 @@ package io.jumpmq.broker.flow;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The memory for all connections' buffers. Input and output have separate {@linkplain BufferPool pools}, so unread
- * deliveries never keep a connection from being read. All sizes follow from one {@linkplain #limitBytes base limit}:
+ * The memory for all connections' buffers. Input and output have separate {@linkplain BufferPool pools}, so deliveries
+ * that a client does not read never keep the broker from reading that client's input. All sizes follow from one
+ * {@linkplain #limitBytes base limit}:
  *
  * <ul>
- * <li>Input is partial frames, partial messages and open transactions. All connections share 9/4 of the limit for it
- *     while the node is below its watermark, and 3/8 of the limit otherwise. Above 3/8, a connection must leave as much
- *     free as it takes, up to a quarter of the limit. So large uploads, however slow, leave room for smaller ones.
- * <li>All connections share the limit once more for output that is not yet written.
+ * <li>Input is partial frames, partial messages and open transactions. All connections together may use 9/4 of the
+ *     limit for it while the node is below its watermark, and 3/8 of the limit otherwise. Once 3/8 is in use, a
+ *     connection may take more only if as much stays free as it would then hold, up to a quarter of the limit. So large
+ *     uploads, however slow, leave room for smaller ones.
+ * <li>Output that is not yet written to the sockets may take the whole limit, in addition to the input.
  * <li>Complete messages that wait for an alarm to end (<i>parked</i> messages, unrelated to parked keys) may take half
  *     of the limit, and those of closed connections another half.
  * </ul>
  *
- * <p>Both pools count towards the {@link MemoryBudget}, but for at most three quarters of the part that deduplication
- * ids do not use. Otherwise buffers alone could keep the memory alarm on, and open transactions could then never be
- * committed.
+ * <p>Both pools count towards the {@link MemoryBudget}, but at most as three quarters of the memory that the budget has
+ * left after deduplication ids. Otherwise buffers alone could keep the memory alarm on, and open transactions could
+ * then never be committed.
  */
 public final class ConnectionMemory {
     private static final int INPUT_STALL_SECONDS = 10;
 
-    /** Longer than for input, because a consumer with a blocking socket does not read while it works. */
+    /**
+     * The output timeout is longer than the input timeout, because a consumer with a blocking socket does not read
+     * while it works.
+     */
     private static final int OUTPUT_STALL_SECONDS = 30;
 
     private final long limitBytes;
@@ -84,7 +89,7 @@ public final class ConnectionMemory {
         return releases;
     }
 
-    /** Updates what the buffers count towards the budget. Any thread. */
+    /** Updates the amount of buffer memory that is counted in the {@link MemoryBudget}. Any thread may call it. */
     private void recount() {
         long bytes;
         do {
@@ -106,10 +111,10 @@ public final class ConnectionMemory {
     }
 
     /**
-     * Whether a blocked connection, which has {@linkplain #park parked} {@code ownBytes} of undecoded input, may read
-     * and park more. It must leave as much free as it takes. Undecoded input may fill only half of the memory for
-     * parking; otherwise {@link #mayPark} could stay false, and the input would never be decoded. Any thread may call
-     * it.
+     * Whether a connection that an alarm has blocked may read {@code more} bytes, in addition to the {@code ownBytes}
+     * of undecoded input that it has {@linkplain #park parked}. Afterwards as much must stay free as the connection
+     * would then hold. Undecoded input may fill only half of the memory for parked messages; otherwise {@link #mayPark}
+     * could stay false, and the input would never be decoded. Any thread may call it.
      */
     public boolean mayReadAhead(long ownBytes, long more) {
         long headroom = ownBytes + more;
@@ -129,8 +134,8 @@ public final class ConnectionMemory {
     }
 
     /**
-     * Counts a message that outlives its connection, if there is memory for it. These have a limit of their own, so
-     * that they never make a live connection wait. Any thread.
+     * Counts a parked message whose connection has closed, and returns true, if there is memory for it. Such messages
+     * have a limit of their own, so that they never make a live connection wait. Any thread may call it.
      */
     public boolean tryAddOrphan(long bytes) {
         if (orphanBytes.addAndGet(bytes) > limitBytes / 2) {
@@ -175,8 +180,9 @@ public final class ConnectionMemory {
                 return true;
             }
             long headroom = Math.min(ownBytes + more, limitBytes / 4);
-            // Twice the headroom must stay free below the watermark, because the first waiting connection may exceed
-            // the pool without asking, and its memory counts towards the watermark too.
+            // The headroom is the memory that this connection must leave free in the pool. Twice as much must stay free
+            // below the watermark, because the first waiting connection may exceed the pool, and its memory counts
+            // towards the watermark too.
             return after + headroom <= limitBytes / 4 * 9 && isBelowWatermark(more + 2 * headroom);
         }
 

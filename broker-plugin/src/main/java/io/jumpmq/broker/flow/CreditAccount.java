@@ -37,7 +37,10 @@ public final class CreditAccount {
         }
     }
 
-    /** Counts messages that wait on this loop as an overdraft. A negative amount releases them. */
+    /**
+     * Adds the bytes of messages that wait on this loop, and have not been sent to a queue yet, to the publisher's
+     * overdraft. A negative amount releases them.
+     */
     public void hold(long bytes) {
         overdrawnBytes += bytes;
         assert overdrawnBytes >= 0 : "an account is repaid no more than it has overdrawn";

@@ -6,10 +6,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * One loop's credit with each queue that it publishes to, in bytes of message footprint. Belongs to the loop.
+ * Flow control between one event loop and the queues that it publishes to. It tracks the loop's credit with each queue,
+ * in bytes of message memory. Use it only on that loop.
  *
- * <p>The loop may send one window ahead of a queue's grants, and requests more after each quarter of it. Bytes beyond
- * the window are an overdraft of the publisher's {@link CreditAccount}, which a later grant repays.
+ * <p>The loop may send a queue a fixed number of bytes (one <i>window</i>) more than the queue has granted, and
+ * requests a grant after each quarter of a window. Bytes beyond the window are an <i>overdraft</i> of the publisher's
+ * {@link CreditAccount}, which a later grant repays.
  *
  * <p>While more than {@value #MAX_WINDOWS} windows are outstanding in total, every message is an overdraft. So memory
  * does not grow with the number of queues, and each publisher still waits only for the queues that it uses.
@@ -62,7 +64,10 @@ public final class Credits {
         return credit;
     }
 
-    /** Requests credit from all queues after the current call, also for less than a quarter of a window. */
+    /**
+     * Schedules a credit request to each queue with outstanding bytes, even if they are less than a quarter of a
+     * window. It runs after the current call.
+     */
     void sweepLater() {
         if (!isSweepDue) {
             isSweepDue = true;
@@ -155,8 +160,8 @@ public final class Credits {
         }
 
         /**
-         * Requests credit for the bytes sent so far. Unanswered requests cover at most one window, so a queue that
-         * delays its grants throttles many publishers as effectively as one.
+         * Requests a grant for the bytes sent so far, but for at most one window beyond the last grant. So the rate at
+         * which a queue grants limits many publishers as effectively as it limits one.
          */
         private void request() {
             isRequestDue = false;

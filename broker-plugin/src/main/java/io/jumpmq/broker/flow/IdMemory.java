@@ -11,8 +11,8 @@ final class IdMemory {
     private volatile long heldBytes;
 
     /**
-     * Raises the limit to half of a new budget. It never lowers it: operators lower the budget to pause publishers,
-     * whose resends must still be deduplicated.
+     * Raises the limit for ids to half of a new memory budget. The limit is never lowered: operators lower the budget
+     * to pause publishers, and the messages that these resend later must still be deduplicated.
      */
     synchronized void follow(long budgetBytes) {
         limitBytes = Math.max(limitBytes, budgetBytes / 2);

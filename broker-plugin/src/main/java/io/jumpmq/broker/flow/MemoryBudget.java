@@ -8,13 +8,14 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The memory that messages may take, in queues and in {@linkplain ConnectionMemory connections}. Queues report their
- * usage in steps, so that a single message updates no shared counter. There are three levels. Above the paging
- * threshold, queues page out. Above the limit (the watermark), publishers wait until a tenth of it is free again. Above
- * the limit lies a reserve for consumers.
+ * usage only when it has changed enough, so that a single message updates no shared counter. Above a paging threshold,
+ * queues page messages out. Above the limit (the watermark), publishers wait until a tenth of it is free again.
  *
- * <p>Unsettled deliveries and <i>loads</i>, which read paged-out messages back, use the reserve first, and count
- * against the limit only beyond it. From a third of the reserve on, deliveries {@linkplain #isShortForDeliveries
- * release their bodies}. Loads {@linkplain #reserve stop} well before the limit, so consumers never block publishers.
+ * <p>Consumers have a <i>reserve</i> in addition to the limit. It is for unsettled deliveries and for <i>loads</i>,
+ * which read paged-out messages back. These count against the limit only as far as they exceed the reserve. Once a
+ * third of the reserve is used, queues {@linkplain #isShortForDeliveries drop the bodies of unsettled deliveries from
+ * memory}. Loads {@linkplain #reserve are refused} well before the limit is reached, so consumers never block
+ * publishers.
  */
 public final class MemoryBudget {
     /** The bytes of messages that a queue keeps in memory when memory is short. */
@@ -23,12 +24,12 @@ public final class MemoryBudget {
     /** The most that one queue keeps in memory. More makes it no faster, and the collector has to copy it. */
     private static final long QUEUE_BYTES = 32 << 20;
 
-    /** However few loops there are, paging does not start before queues use the limit divided by this. */
+    /** The paging threshold is at least the limit divided by this, however few event loops there are. */
     private static final int RESIDENT_DIVISOR = 32;
 
     /**
-     * A queue with fewer bytes than this in unsettled deliveries and loads may use a further quarter of the limit, so
-     * that other queues' consumers cannot starve its own.
+     * A queue that has less than this in unsettled deliveries and loads may still load messages when other queues are
+     * refused, until a further quarter of the limit is used. So other queues' consumers cannot starve its own.
      */
     private static final long ALLOWANCE_BYTES = 1 << 20;
 
@@ -57,12 +58,15 @@ public final class MemoryBudget {
     private volatile boolean spent;
     private volatile long keepBytes;
 
-    /** A budget for one loop. */
+    /** Creates a budget for a node with one event loop. */
     public MemoryBudget(long limitBytes, long connectionBytes, Runnable onSpent) {
         this(limitBytes, connectionBytes, 1, onSpent);
     }
 
-    /** Creates a budget that guarantees a connection no memory for its largest message. */
+    /**
+     * Creates a budget with {@code messageBytes} 0, so that a connection is not guaranteed enough memory for the
+     * largest message.
+     */
     public MemoryBudget(long limitBytes, long connectionBytes, int loops, Runnable onSpent) {
         this(limitBytes, connectionBytes, 0, loops, onSpent);
     }
@@ -92,7 +96,7 @@ public final class MemoryBudget {
         return connections;
     }
 
-    /** What one connection may always hold. */
+    /** How many bytes one connection may always hold, so that the largest message fits. */
     long messageBytes() {
         return messageBytes;
     }
@@ -172,10 +176,10 @@ public final class MemoryBudget {
 
     /**
      * Reserves memory for loading paged-out messages; {@link #add(long, long)} releases it. Any thread may call it. A
-     * queue must leave as much of the consumers' reserve free as it already holds, up to a third of that reserve. So
-     * consumers that do not acknowledge cannot take all of it.
+     * queue gets memory only if as much stays free as the queue already holds, up to a third of the consumers' reserve.
+     * So consumers that do not acknowledge cannot take all of the reserve.
      *
-     * @param outstandingBytes what the queue holds and cannot page out
+     * @param outstandingBytes the memory that the queue holds and cannot page out
      * @param waiter if the reservation is refused, called once, on any thread, when it may succeed
      */
     public boolean reserve(long bytes, long outstandingBytes, Runnable waiter) {
@@ -220,7 +224,7 @@ public final class MemoryBudget {
     private void wake() {
         List<Runnable> woken = new ArrayList<>();
         synchronized (waiters) {
-            smallestNeed = Long.MIN_VALUE; // Makes a concurrent release wait for this scan and then scan again.
+            smallestNeed = Long.MIN_VALUE; // While this is set, a thread that releases memory calls wake() too.
             long free = freeBytes();
             waiters.entrySet().removeIf(waiter -> waiter.getValue() <= free && woken.add(waiter.getKey()));
             smallestNeed = waiters.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
@@ -229,7 +233,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * What deliveries may still take: the rest of the consumers' reserve, plus half of the limit minus all other usage.
+     * The memory that is still available for unsettled deliveries and loads. They may use the consumers' reserve, and
+     * whatever is unused of the first half of the limit.
      */
     private long freeBytes() {
         long unused = Math.max(0, limitBytes / 2 - otherBytes.get());

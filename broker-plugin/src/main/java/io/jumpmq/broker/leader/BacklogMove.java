@@ -44,8 +44,8 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     private final Transfer transfer;
 
     /**
-     * The hashes of the keys with a message in flight to a queue that may refuse one message and accept the next. To
-     * preserve order, such a key has only one message in flight.
+     * The hashes of the keys that have a message in flight to a queue whose length limit may refuse it. To preserve
+     * order, such a key has only one message in flight, since that queue could refuse one and accept the next.
      */
     private final Set<Long> exclusiveKeys = new HashSet<>();
 
@@ -129,7 +129,10 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
 
     // Transfer.Source.
 
-    /** Offers as many messages as the transfer asks for. To be called after each piece of the queue's work. */
+    /**
+     * Fetches messages from the queue and passes them to the {@link Transfer}, for as long as it asks for more. Call it
+     * after each piece of the queue's work.
+     */
     void fetch() {
         if (isFetching) {
             return;
@@ -153,7 +156,7 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     @Override
     public void request() {
         if (!isRequested && !isFetching) {
-            mailbox.send(loop, () -> {}); // fetch() runs after any work in the mailbox.
+            mailbox.send(loop, () -> {}); // Empty work, because fetch() is called after any work.
         }
         isRequested = true;
     }
@@ -242,8 +245,9 @@ final class BacklogMove implements Transfer.Source, Transfer.Target, Transfer.Li
     }
 
     /**
-     * Returns the message as it is sent to the target, with its remaining TTL. It is exempt from deduplication: the
-     * target may know its id, if the message came from there in an earlier drain, and must not discard the only copy.
+     * Returns the message as it is sent to the target queue, with its remaining TTL. It is exempt from deduplication.
+     * The target may remember its id, if an earlier drain moved the message from there, and must not discard the only
+     * copy.
      */
     private Message forTarget(Delivery delivery, QueueRecord target) {
         boolean deduplicates = target.settings().deduplication().isEnabled();

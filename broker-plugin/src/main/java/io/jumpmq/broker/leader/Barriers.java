@@ -7,9 +7,10 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Records where each epoch of a queue begins. The catalog raises that epoch when an ordered ring moves keys to or from
- * the queue. An epoch's <i>barrier</i> is the queue's next position at the time when it learnt of the epoch. Only the
- * queue's loop changes the barriers; any thread may read them.
+ * Records the position in a queue at which each of the queue's epochs begins. The catalog starts a new epoch whenever
+ * an ordered ring moves keys to or from the queue. An epoch's <i>barrier</i> is the position of the first message that
+ * the queue accepts after it has learnt of the epoch. Only the queue's loop changes the barriers; any thread may read
+ * them.
  */
 final class Barriers {
     private final NavigableMap<Long, Long> positions = new ConcurrentSkipListMap<>();
@@ -20,7 +21,10 @@ final class Barriers {
         return lastEpoch;
     }
 
-    /** The first position of this epoch or a later one; {@link Backlog#NO_GATE} if the queue knows none. */
+    /**
+     * The barrier of this epoch or, if it has none, of the next later epoch that has one; {@link Backlog#NO_GATE} if
+     * there is none.
+     */
     long positionOf(long epoch) {
         Map.Entry<Long, Long> barrier = positions.ceilingEntry(epoch);
         return barrier == null ? Backlog.NO_GATE : barrier.getValue();

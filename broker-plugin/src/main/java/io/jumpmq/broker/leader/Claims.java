@@ -31,7 +31,12 @@ final class Claims {
     /** The strongest claim to each position. */
     private final Map<Long, Resumption.Claim> strongest = new HashMap<>();
 
-    /** @param oldestEpoch claims from earlier epochs are void, because their positions may name other messages now */
+    /**
+     * Prepares to decide the claims of a group of resumptions.
+     *
+     * @param oldestEpoch claims from earlier leader epochs are refused, because their positions may belong to other
+     *     messages now
+     */
     Claims(Claimable core, long oldestEpoch, List<PendingResumption> group) {
         this.core = core;
         this.oldestEpoch = oldestEpoch;
@@ -73,7 +78,7 @@ final class Claims {
         return attempts;
     }
 
-    /** The deliveries that were in flight on a lane that has broken. */
+    /** The unsettled deliveries that an origin had from this leader when its lane broke. */
     List<Delivery> outstanding(Resumption.Replaced replaced) {
         List<Delivery> all = new ArrayList<>(replaced.deliveries());
         all.addAll(core.heldBy(replaced.holder()));

@@ -16,7 +16,10 @@ final class ConsumerLag {
      */
     private static final double FAST_PER_MILLI = 1;
 
-    /** For {@link #FAST_PER_MILLI}, a large message counts as one more message for each multiple of this size. */
+    /**
+     * When the rate is compared with {@link #FAST_PER_MILLI}, each delivery counts once more for every this many bytes
+     * of the average message.
+     */
     private static final long LARGE_BYTES = 64 << 10;
 
     /**

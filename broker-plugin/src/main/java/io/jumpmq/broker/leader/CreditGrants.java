@@ -11,14 +11,14 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayDeque;
 
 /**
- * Grants credit to the event loops that publish to a queue, in the order of their requests. It runs on the loop of the
- * queue's leader. A grant waits:
+ * Applies flow control to a queue's publishers, by granting credit to the event loops that publish to it in the order
+ * of their requests. It runs on the loop of the queue's leader. A grant waits:
  *
  * <ul>
  * <li>until the queue's earlier writes are safe, if the store or a follower is behind;
  * <li>until a resource alarm ends, unless the queue is empty. An empty queue may be a dead-letter queue, whose
  *     consumers must get the dead letters for the alarm to end;
- * <li>while the gate of an ordered ring holds more than the queue's length limit;
+ * <li>while the queue's gate holds back more messages than its length limit allows;
  * <li>while the queue is being drained from a ring, and publishers fill it too fast for its backlog to shrink;
  * <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
  * </ul>
@@ -82,8 +82,8 @@ final class CreditGrants {
     }
 
     /**
-     * Delays a grant by {@code steps} consecutive timers. Timers fire late when CPU is short, so the delay grows just
-     * when consumers need more time.
+     * Delays a grant by a chain of {@code steps} short timers instead of one long one. Each timer fires late when CPU
+     * is short, so the delay grows just when consumers need more time.
      */
     private void delay(Request request, int steps) {
         if (steps > 0 && request.awaitsConsumers) {
@@ -139,7 +139,10 @@ final class CreditGrants {
         return !isGateFull && !isThrottled;
     }
 
-    /** Whether grants wait for an ordered ring's gate. Any thread may call it, and the result may be slightly stale. */
+    /**
+     * Whether grants are withheld because the queue's gate holds back more messages than its length limit allows. Any
+     * thread may call it, and the result may be slightly stale.
+     */
     boolean isGateFull() {
         return isGateFull;
     }

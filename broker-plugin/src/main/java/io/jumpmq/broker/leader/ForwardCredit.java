@@ -17,8 +17,8 @@ import java.util.Map;
  */
 final class ForwardCredit {
     /**
-     * How much may be sent to a target beyond its credit. During a resource alarm a queue grants credit only when it is
-     * empty, so it then receives this much at a time.
+     * How many bytes may be sent to a target beyond its credit. During a resource alarm, a target grants credit only
+     * when it is empty, so it then receives messages in batches of this size.
      */
     private static final long MAX_OVERDRAFT_BYTES = 512 << 10;
 
@@ -65,10 +65,12 @@ final class ForwardCredit {
     private final Runnable onCredit;
     private final Map<CreditSource, Target> targets = new HashMap<>(0);
 
-    /** How many targets are blocked and not stalled. */
+    /** How many targets the source queue waits for: those that have no credit and do not count as stalled yet. */
     private int awaited;
 
-    /** When the number of accounts reaches this, those that have not exceeded their credit are dropped. */
+    /**
+     * When the number of targets reaches this, the accounts of those that have not exceeded their credit are dropped.
+     */
     private int pruneAt;
 
     ForwardCredit(Credits credits, Loop loop, boolean bypassesStalled, Runnable onCredit) {

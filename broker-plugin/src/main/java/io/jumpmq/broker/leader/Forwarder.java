@@ -108,8 +108,8 @@ final class Forwarder {
     }
 
     /**
-     * Passes a target's outcome to the queue's core. It does so in a later call on the loop, because the core may be in
-     * the middle of its work.
+     * Passes a target queue's answer to the source queue. It does so in a later call on the loop, because the source
+     * queue may be in the middle of its work.
      */
     private void answer(Answer answer, PublishOutcome outcome, @Nullable QueueRecord queue, Failures failures) {
         mailbox.send(
@@ -151,7 +151,7 @@ final class Forwarder {
 
     private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
         credit.spend(target, message.footprint());
-        // A message for another node also has an encoded copy in the link.
+        // A message for a queue on another node counts twice, because the link holds an encoded copy of it.
         long bytes = (target.isHere() ? 1L : 2L) * message.footprint();
         memory.add(bytes);
         target.publish(loop, new Publication(message, 0, 0, retriesRefusal, 1, loop, (publication, outcome) -> {

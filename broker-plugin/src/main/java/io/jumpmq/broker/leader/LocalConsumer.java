@@ -43,7 +43,10 @@ final class LocalConsumer implements ConsumerEndpoint {
         this.cancellations = subscriber::cancelled;
     }
 
-    /** Wraps the same {@link QueueConsumer} for a new subscriber, after a resumption. */
+    /**
+     * Returns a new endpoint for the same {@link QueueConsumer}, which passes its events to the subscriber of a
+     * resumption.
+     */
     LocalConsumer successor(Loop newLoop, Subscriber subscriber) {
         return new LocalConsumer(ownerLoop, newLoop, subscriber, endpoint -> consumer);
     }

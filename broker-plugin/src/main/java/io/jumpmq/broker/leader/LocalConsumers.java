@@ -61,7 +61,10 @@ final class LocalConsumers {
         return queue.isDeleted() ? ConsumeOutcome.QUEUE_DELETED : ConsumeOutcome.QUEUE_UNREACHABLE;
     }
 
-    /** Adds a consumer of an earlier leader without serving it yet. Returns its number, or {@link Resumed#REFUSED}. */
+    /**
+     * Adds a consumer that was subscribed at an earlier leader, without delivering to it yet. Returns its number, or
+     * {@link Resumed#REFUSED}.
+     */
     long join(LocalConsumer consumer) {
         return core.join(consumer.consumer(), loop.nowMillis()) == ConsumeOutcome.ACCEPTED
                 ? register(consumer)
@@ -114,7 +117,11 @@ final class LocalConsumers {
         deletion.consumersLeft(ConsumerExit.LEFT, then);
     }
 
-    /** See {@link QueuePort#close}, and {@link #unsubscribe}. */
+    /**
+     * Removes a closing channel's consumers and requeues its deliveries; see {@link QueuePort#close}.
+     *
+     * @param then as for {@link #unsubscribe}
+     */
     void close(List<Long> numbers, List<Delivery> unsettled, ConsumerExit exit, Runnable then) {
         List<QueueConsumer> known = numbers.stream()
                 .map(byNumber::remove)

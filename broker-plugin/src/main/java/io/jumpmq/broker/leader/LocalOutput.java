@@ -39,8 +39,8 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     private final QueueDeletion deletion;
 
     /**
-     * Creates the output and its {@link MessageQueue}. The queue's {@code x-expires} counts from the first {@link
-     * MessageQueue#update}.
+     * Creates the output and its {@link MessageQueue}. The time for {@code x-expires} starts with the first call of
+     * {@link MessageQueue#update}, which is made when the queue starts.
      *
      * @param wake schedules a call of {@link MessageQueue#tick}
      */

@@ -15,8 +15,8 @@ import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.metrics.DropReason;
 
 /**
- * Passes publishes to a local queue, and itself answers those that the queue cannot accept or has already received. It
- * runs on the queue's loop.
+ * Passes publishes to a local queue. It answers a publish itself if the queue cannot accept it, or has already received
+ * it. It runs on the queue's loop.
  */
 final class LocalPublishes {
     private final QueueContext context;
@@ -129,9 +129,9 @@ final class LocalPublishes {
     }
 
     /**
-     * Whether a publish with an outdated route may be sent to another queue instead. A resent one may not if this queue
-     * has accepted it. Nor may it if a length limit may have refused it, because this queue may have accepted a later
-     * message of its key.
+     * Whether a publish with an outdated route may be rejected as stale, so that its sender routes it to another queue.
+     * A new publish always may. A resent one may not if this queue has already accepted it. It also may not if a length
+     * limit may have refused it, because this queue may since have accepted a later message of the same key.
      */
     private boolean mayReroute(long number, Stamps.History history) {
         return history.isNew(number)
@@ -139,9 +139,9 @@ final class LocalPublishes {
     }
 
     /**
-     * Refuses a publish because its route is outdated, once the queue's record of the newer route epoch (see {@link
-     * Barriers}) is safe. Otherwise a new leader could lack that record, and accept a later publish with the same
-     * outdated route.
+     * Refuses a publish because its route is outdated. The answer waits until the queue's record of the ring change
+     * (see {@link Barriers}) is safe. Otherwise a new leader could lack that record, and accept a later publish with
+     * the same outdated route.
      */
     private void refuseRoute(Publication publication) {
         safety.add(() -> publication.answer(loop, PublishOutcome.STALE), () -> turnAway(publication));
@@ -160,7 +160,9 @@ final class LocalPublishes {
             history.refuseFull();
         }
         if (ticket == null) {
-            publication.answer(loop, PublishOutcome.ACCEPTED); // A refusal is counted as a drop instead.
+            // The publisher waits for no confirm, so even a refused message is answered as accepted. The queue has
+            // counted it as dropped, or dead-lettered it.
+            publication.answer(loop, PublishOutcome.ACCEPTED);
         }
         mailbox.worked();
     }

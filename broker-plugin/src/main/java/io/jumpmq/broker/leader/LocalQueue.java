@@ -47,8 +47,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port of a queue that runs on this node. It passes each call to the queue's loop, and there to the component that
- * handles it.
+ * A queue that is led by this node, as connections and other nodes call it. It passes each call to the queue's loop,
+ * and there to the component that handles it.
  */
 public final class LocalQueue implements RunningQueue {
     private final QueueContext context;
@@ -86,7 +86,7 @@ public final class LocalQueue implements RunningQueue {
     /** True from the end of its recovery until it resigns. */
     private volatile boolean isServing;
 
-    /** See {@link RunningQueue.Factory}. */
+    /** Creates the queue; see {@link RunningQueue.Factory} for the parameters. */
     public LocalQueue(
             QueueContext context, QueueRecord queue, long storeId, Loop loop, Function<LogListener, MessageLog> open) {
         this.activity = context.queues().activity();
@@ -140,8 +140,8 @@ public final class LocalQueue implements RunningQueue {
     }
 
     /**
-     * Starts a queue without replicas. It wakes the queue's loop only if there are messages to recover, a timer to set,
-     * {@link Barriers} to restore, or an elastic queue's rates to measure.
+     * Starts a queue without replicas. To keep idle queues cheap, it involves the queue's loop only if there is work:
+     * messages to recover, a timer to set, {@link Barriers} to restore, or an elastic queue's rates to measure.
      */
     @Override
     public void startAlone(Recovered recovered) {
@@ -635,8 +635,8 @@ public final class LocalQueue implements RunningQueue {
     }
 
     /**
-     * Schedules a tick of the core, because memory or credit for dead letters is available again. Any thread may call
-     * it.
+     * Schedules a call of {@code MessageQueue.tick}, because memory or credit for dead letters is available again. Any
+     * thread may call it.
      */
     private void wake() {
         mailbox.submit(() -> core.tick(loop.nowMillis()));

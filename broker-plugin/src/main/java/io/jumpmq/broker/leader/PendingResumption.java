@@ -48,7 +48,7 @@ final class PendingResumption {
      * Reads the claimed messages and the origin's stamps from the log. It stops, without running {@code then}, if the
      * resumption is answered meanwhile.
      *
-     * @param stampsEnd stamps are read below this position
+     * @param stampsEnd only the messages below this position are searched for stamps
      */
     void read(MessageLog log, TransferLimits limits, long stampsEnd, Runnable then) {
         NavigableSet<Long> wanted = new TreeSet<>();
@@ -84,7 +84,7 @@ final class PendingResumption {
     /**
      * Visits the log's entries in a range of positions, and then runs an action.
      *
-     * @param skip gives the first position of interest at or above a position
+     * @param skip given a position, returns the first position at or above it that needs to be read
      */
     private void scan(
             MessageLog log,

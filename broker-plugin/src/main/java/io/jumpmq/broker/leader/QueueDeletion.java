@@ -149,8 +149,8 @@ final class QueueDeletion {
     }
 
     /**
-     * Runs {@code then} at once, or, if an auto-delete queue has lost its last consumer, once it is deleted or known to
-     * stay.
+     * Called after consumers were removed. If that auto-deletes the queue, {@code then} runs once the queue is deleted
+     * or known to stay; otherwise it runs at once.
      */
     void consumersLeft(ConsumerExit exit, Runnable then) {
         if (!hasLostLastConsumer) {
@@ -243,7 +243,8 @@ final class QueueDeletion {
         if (set == null) {
             return new Command.DeleteQueue(queue.vhost(), queue.name(), queue.id());
         }
-        // The catalog may already show a new leader epoch that this loop has not applied yet.
+        // The catalog may already show a new leader epoch that this loop has not applied yet. The queue's state then
+        // still belongs to the previous epoch, so the command names that one, and is refused.
         boolean isCurrent = core.nextPosition() >= set.firstPosition();
         return new Command.DeleteLedQueue(queue.vhost(), queue.name(), queue.id(), set.epoch() - (isCurrent ? 0 : 1));
     }

@@ -14,11 +14,11 @@ import java.util.Set;
  * has resigned.
  */
 final class QueueMailbox {
-    /** What the queue waits for. */
+    /** The reasons for which the queue's work can be on hold. */
     enum Hold {
         START,
         RESUMPTIONS,
-        /** The catalog's answer to a proposed deletion. */
+        /** The queue waits for the catalog's answer to a proposed deletion. */
         DELETION
     }
 
@@ -57,7 +57,10 @@ final class QueueMailbox {
         loop.submit(run, work);
     }
 
-    /** Opens the mailbox without waking the queue's loop. Call it before other threads can reach the mailbox. */
+    /**
+     * Ends the initial hold of a queue that has nothing to recover, without waking the queue's loop. Call it before
+     * other threads can reach the mailbox.
+     */
     void openUnused() {
         holds.remove(Hold.START);
         isOpen = holds.isEmpty();
@@ -66,8 +69,8 @@ final class QueueMailbox {
     // The methods from here on run on the queue's loop.
 
     /**
-     * Whether work may run at once. Per-message callers check this, and then call {@link #worked}, to avoid an
-     * allocation.
+     * Whether work may run at once. Code that runs for each message checks this, does its work directly and then calls
+     * {@link #worked}, so that it need not allocate a {@link Runnable}.
      */
     boolean isOpen() {
         return isOpen;

@@ -42,7 +42,7 @@ final class QueueMemory {
         return isGranted;
     }
 
-    /** See {@code QueueOutput.holdIds}. */
+    /** Reports the memory that the deduplication window takes, and returns how much it may take. */
     long holdIds(long bytes) {
         long before = idBytes;
         idBytes = bytes;
@@ -65,8 +65,8 @@ final class QueueMemory {
      * each piece of the queue's work.
      */
     void update(MessageQueue queue) {
-        // The start of a memory alarm pages out only the messages that are ready then. Those that are requeued or die
-        // later are paged out here.
+        // When a memory alarm starts, only the messages that are ready at that time are paged out. Messages that are
+        // requeued or die during the alarm are paged out here.
         boolean isAlarmed = queue.takeMayPageOut() && budget.isSpent();
         long keep = isAlarmed ? 0 : budget.keepBytes();
         if (isAlarmed || queue.statistics().heldFootprint() > keep) {
@@ -98,7 +98,8 @@ final class QueueMemory {
     }
 
     /**
-     * Throttles consumers while the budget would refuse memory for a load, even if their next messages are in memory.
+     * Throttles the consumers to one unsettled delivery each while the budget would refuse this queue memory for
+     * loading messages. That applies even if their next messages are already in memory.
      */
     private void throttle(DeliveryMemory deliveries) {
         boolean wasThrottled = deliveries.isThrottled();

@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the dead letters of one {@link Redrive} back to their queue, as the source and the target of a {@link
- * Transfer}. A change of the queue's leader waits for the messages that it has in flight. It runs on the queue's loop.
+ * Moves the dead letters of one {@link Redrive} back to the queue in which they died. It is both the source and the
+ * target of a {@link Transfer}, and runs on the dead-letter queue's loop. A leader transfer of that queue waits until
+ * the messages in flight are answered.
  */
 final class RedriveMove implements Transfer.Source, Transfer.Target, Transfer.Listener {
     /**

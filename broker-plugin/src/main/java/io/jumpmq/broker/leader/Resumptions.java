@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Resumptions {
     /**
-     * A consumer that joins the queue, with the list and the index at which the answer will hold its consumer number.
+     * A resumed consumer that is about to be added to the queue. Its new consumer number will be stored in {@code
+     * numbers} at {@code index}, for the answer to its resumption.
      */
     private record Joining(Resumption.Consumer resumed, LocalConsumer consumer, List<Long> numbers, int index) {}
 
@@ -181,15 +182,18 @@ final class Resumptions {
     }
 
     /**
-     * The oldest leader epoch whose unsettled deliveries may be claimed. A restart may reuse positions, which makes
-     * older claims invalid. Until the catalog has recorded this node's start, that cannot be checked, so no claim is
-     * valid.
+     * The oldest leader epoch whose unsettled deliveries may be claimed. After a restart, the queue may reuse
+     * positions, which makes claims from before the restart invalid. Until the catalog has recorded this node's start,
+     * the epoch of that restart is unknown, so no claim is valid.
      */
     private long oldestEpoch(@Nullable ReplicaSet set) {
         return set != null && set.leader().equals(context.incarnation()) ? set.restartEpoch() : Long.MAX_VALUE;
     }
 
-    /** Replaces the consumers that were suspended here, and adds the others to {@code joining}. */
+    /**
+     * Returns a resumption's consumers. Those that are suspended at this leader are reattached; the others are created
+     * and added to {@code joining}.
+     */
     private List<QueueConsumer> consumersOf(PendingResumption one, List<Long> numbers, List<Joining> joining) {
         List<QueueConsumer> all = new ArrayList<>();
         for (Resumption.Consumer resumed : one.resumption.consumers()) {

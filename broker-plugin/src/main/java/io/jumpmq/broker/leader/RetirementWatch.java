@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * docs/decisions/0022-retirement.md}.
  *
  * <pre>
- * MOVING    -> CLOSING     little is left. The queue gets a new epoch, and refuses further publishes on the detour
- * CLOSING   -> MOVING      the rest has not moved in time, so publishers may continue
- * CLOSING   -> FINISHING   the rest has moved, and the detour ends
+ * MOVING    -> CLOSING     few messages are left. The queue starts a new epoch, and refuses publishes on the detour
+ * CLOSING   -> MOVING      those messages have not moved in time, so publishers may use the detour again
+ * CLOSING   -> FINISHING   those messages have moved, and the detour ends
  * FINISHING -> (ended)     the messages that were still in flight to the queue have moved too
  * </pre>
  */
@@ -37,7 +37,10 @@ final class RetirementWatch {
     private static final long POLL_MILLIS = 100;
     private static final long CLOSING_POLL_MILLIS = 2;
 
-    /** How long publishes by an outdated route may take to arrive: as long as a catalog change waits for all nodes. */
+    /**
+     * How long to allow for publishes with an outdated route to arrive after a phase has begun. It equals the longest
+     * time that a catalog change waits for all nodes to apply it.
+     */
     private static final long SETTLE_MILLIS = 1_000;
 
     /** The longest time for which the CLOSING phase holds publishers back. */
@@ -90,7 +93,10 @@ final class RetirementWatch {
     /** Why the catalog refused the last command; null if it did not. */
     private @Nullable String refusal;
 
-    /** Publishers get credit only while the backlog is at most this value minus half the number of moved messages. */
+    /**
+     * Limits the backlog during the move: publishers get credit only while the backlog is at most this value minus half
+     * the number of moved messages. So they can add one message for every two that are moved.
+     */
     private long allowance;
 
     RetirementWatch(
@@ -122,8 +128,9 @@ final class RetirementWatch {
     }
 
     /**
-     * Pauses the consumers and starts polling, when a new leader starts. The previous leader may have moved messages,
-     * so consumers must not get the next ones.
+     * Called when a new leader starts on a retiring queue. It pauses the consumers and starts polling. The previous
+     * leader may already have moved some messages to other queues, and this queue's consumers must not process later
+     * messages of the same keys before those.
      */
     void start() {
         core.pauseConsumers(true, loop.nowMillis());
@@ -180,7 +187,11 @@ final class RetirementWatch {
         }
     }
 
-    /** Reports a newly deferred bind. If the move is stalled, it warns again, because an application now waits too. */
+    /**
+     * Reports that an application has bound this queue to the ring again, and that the binding must wait until the
+     * retirement ends. If the move is stalled, the warning about that is repeated, because the application is now
+     * affected too.
+     */
     private void noteBinds(@Nullable Retirement stored) {
         if (stored != null && !stored.binds().isEmpty() && !defersBind) {
             report(new QueueEvent.BindDeferred(stored.exchange()));
@@ -221,9 +232,10 @@ final class RetirementWatch {
     }
 
     /**
-     * Starts to move messages, unless an earlier ring wait still waits for messages in this queue and the queue has
-     * consumers. Those consumers must process such messages first, because a move would put them behind newer ones of
-     * their keys. Without consumers, it records in the catalog that ordering was lost, and then moves the messages.
+     * Starts to move the messages, unless other queues still wait for some of them because of an earlier change of an
+     * ordered ring. Moving those would put them behind newer messages of their keys, so this queue's consumers must
+     * process them first. If it has no consumers, this method records in the catalog that ordering was lost, and then
+     * moves the messages anyway.
      */
     private void begin(Retirement current) {
         ExchangeRecord exchange = vhost.exchange(current.exchange());
@@ -331,8 +343,8 @@ final class RetirementWatch {
         if (!mayPropose()) {
             return;
         } else if (mark != NO_MARK && core.oldestPosition() >= mark) {
-            // Wait until the log is safe. Before that, a failover could bring back a moved message, or lose the
-            // position at which the new epoch begins.
+            // Wait until the log is safe. Before that, a failover could bring back a moved message, or lose the record
+            // of the position at which the queue began to refuse publishes on the detour.
             isProposing = true;
             safety.add(() -> propose(new Command.AdvanceRetirement(queue.vhost(), current, false)), () -> {});
         } else if (phase == Phase.CLOSING && phaseAge >= CLOSING_MILLIS) {

@@ -33,7 +33,7 @@ final class RingGate {
     /** Whether the gate has moved since it was last stored in the log. */
     private boolean hasMoved;
 
-    /** Created with the first barrier. */
+    /** Ends the ring waits of other queues that wait for this one; null until the queue has its first barrier. */
     private volatile @Nullable RingWaitWatch watch;
 
     RingGate(LeaderContext leader, MessageQueue core, SafetyWaits safety) {
@@ -56,8 +56,8 @@ final class RingGate {
     }
 
     /**
-     * Whether a publish must be refused because it was routed by an older epoch than the queue knows. If its epoch is
-     * newer, a barrier is added for that epoch.
+     * Whether a publish must be refused because it was routed before the latest ring change that this queue knows. If
+     * its route has a newer epoch than the queue knows, a barrier is added for that epoch.
      */
     boolean refuses(RouteVersion route) {
         if (route.epoch() != RouteVersion.CURRENT && route.epoch() > barriers.lastEpoch()) {
@@ -129,7 +129,7 @@ final class RingGate {
         return vhost == null ? new RingWaits() : vhost.ringWaits();
     }
 
-    /** See {@link Barriers#positionOf}. */
+    /** The position at which an epoch begins; see {@link Barriers#positionOf}. */
     long barrierOf(long epoch) {
         return barriers.positionOf(epoch);
     }

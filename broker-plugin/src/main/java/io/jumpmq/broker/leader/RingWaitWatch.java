@@ -18,10 +18,10 @@ import io.jumpmq.broker.runtime.RingWaitTimeouts.Obstacle;
 import java.util.Set;
 
 /**
- * Runs on a queue from which an ordered ring has moved keys. It ends the {@linkplain RingWait ring waits} of the keys'
- * new queues when this queue's older messages are settled, or when they make no progress for too long. It polls, so
- * that settlements cost nothing extra, and does so only while a wait can make progress. It runs on the loop of the
- * queue's leader.
+ * Runs on a queue from which an ordered ring has moved keys. The keys' new queues wait for this one (a {@link
+ * RingWait}). This class ends those waits when this queue's older messages are settled, or when none has been settled
+ * for too long. It polls, so that settlements cost nothing extra, and does so only while a wait can make progress. It
+ * runs on the loop of the queue's leader.
  *
  * <p>An <i>epoch</i> here is the queue's count of such ring changes, and its {@linkplain Barriers barrier} is the
  * position at which it begins.
@@ -30,8 +30,8 @@ final class RingWaitWatch {
     private static final long MAX_POLL_MILLIS = 100;
 
     /**
-     * If the queue has a barrier for an epoch that the catalog lacks for this long, it raises the catalog's epoch. The
-     * catalog may have lost the epoch in a power failure or a restore.
+     * If the queue has known a newer epoch than the catalog for this long, it asks the catalog to raise its epoch to
+     * match. The catalog may have lost the epoch in a power failure or a restore.
      */
     private static final long CATALOG_LAG_MILLIS = 2_000;
 
@@ -46,7 +46,7 @@ final class RingWaitWatch {
     private final RingWaitTimeouts timeouts;
     private volatile Remainder remainder;
 
-    // Times on the clock of RingWaitTimeouts: the last call of restart(), and the last progress of a wait.
+    // When restart() was last called, and when a wait last made progress. Both are read from RingWaitTimeouts.clock().
     private long restartedAt;
     private long progressAt;
 
@@ -56,8 +56,8 @@ final class RingWaitWatch {
     private Timer timer = Timer.NONE;
     private boolean isPolling;
 
-    // The last epoch whose older messages are all settled, and the last for which those settlements are also safe in
-    // the log. {@code safeEpoch <= drainedEpoch}.
+    // drainedEpoch is the last epoch before whose barrier all messages are settled. safeEpoch is the last one for which
+    // those settlements are also safe in the log, so it is never higher.
     private long drainedEpoch;
     private long safeEpoch;
 
@@ -149,8 +149,8 @@ final class RingWaitWatch {
     }
 
     /**
-     * The last epoch such that all earlier messages are settled, except for parked keys that the ring change does not
-     * move.
+     * The last epoch before whose barrier all messages are settled. Messages of parked keys are disregarded if the ring
+     * change does not move those keys.
      */
     private long lastSettledEpoch() {
         long epoch = barriers.lastEpochUpTo(remainder.oldest());
@@ -160,8 +160,8 @@ final class RingWaitWatch {
     }
 
     /**
-     * Returns the last settled epoch if parked keys are disregarded. A parked key keeps a wait from ending only if that
-     * wait's ring change moves the key.
+     * Returns the last epoch before whose barrier all messages are settled, disregarding the messages of parked keys. A
+     * parked key keeps a wait from ending only if that wait's ring change moves the key.
      */
     private long passParkedKeys(long settled) {
         long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
@@ -176,8 +176,8 @@ final class RingWaitWatch {
     }
 
     /**
-     * Whether a wait's ring change may move a parked key that has messages before the barrier. It is also true if the
-     * ring's history no longer has the change.
+     * Whether a wait's ring change may have moved a parked key that has messages before the wait's barrier. It is also
+     * true if the change is no longer in the ring's history, so that this cannot be checked.
      */
     private boolean mayMoveParkedKey(RingWait ringWait) {
         ExchangeRecord exchange = vhost.exchange(ringWait.exchange());

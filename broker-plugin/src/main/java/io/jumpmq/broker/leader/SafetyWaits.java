@@ -12,7 +12,7 @@ import java.util.Map;
 final class SafetyWaits {
     private final MessageLog log;
 
-    /** What to run for each wait if the leader ends first, by the wait's number. */
+    /** The fallback of each waiting action, which runs if the leader stops first. The key is a sequence number. */
     private final Map<Long, Runnable> waiting = new LinkedHashMap<>(0);
 
     private long lastNumber;

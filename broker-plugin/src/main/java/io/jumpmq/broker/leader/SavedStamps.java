@@ -47,7 +47,10 @@ final class SavedStamps {
     /** The saved entries by origin id, the least recently used first. Null until the record has been read. */
     private @Nullable Map<Long, Entry> entries;
 
-    /** Caches the last history added to {@link #unsaved}, so that only the first publish of a batch needs a lookup. */
+    /**
+     * The element that was last added to {@link #unsaved}. It is cached so that only the first of an origin's
+     * consecutive publishes needs a lookup.
+     */
     private Stamps.@Nullable History lastUnsaved;
 
     /** No message before this position has an unsaved stamp. */
@@ -61,7 +64,7 @@ final class SavedStamps {
         this.core = core;
     }
 
-    /** Returns the saved summary of an origin, from this leader or an earlier one. */
+    /** Returns what this leader or an earlier one has saved about an origin's publishes; null if nothing was saved. */
     Stamps.@Nullable Summary of(long origin) {
         Entry entry = queue.replicas() == null ? null : entries().get(origin);
         return entry == null ? null : entry.summary;
@@ -83,7 +86,8 @@ final class SavedStamps {
 
     /**
      * Schedules a save if a message with an unsaved stamp may have been removed. It is called after each piece of the
-     * queue's work, and saves at most once in a turn, before the turn's records are replicated.
+     * queue's work. It saves at most once in an event loop turn, and before that turn's writes are sent to the
+     * followers.
      */
     void update() {
         if (unsavedFrom != NONE && core.newestRemoved() >= unsavedFrom) {

@@ -32,7 +32,7 @@ final class Stamps {
 
     /**
      * The part of a {@link History} that is saved for a later leader: the highest publish number, the highest refused
-     * one, and the ranges below that which were accepted.
+     * number, and the ranges of accepted numbers below that refused one.
      */
     record Summary(long highest, long refused, List<Run> taken) {}
 
@@ -43,8 +43,8 @@ final class Stamps {
         private long refused;
 
         /**
-         * The number of the last publish that was refused because its route was outdated. It still counts as
-         * {@linkplain #isNew new} until a later one is accepted.
+         * The number of the last publish that was refused because its route was outdated. If that publish is sent
+         * again, it counts as {@linkplain #isNew new}, unless a later one has been accepted meanwhile.
          */
         private long stale;
 
@@ -95,7 +95,7 @@ final class Stamps {
         void take(long number) {
             refuseUpTo(Math.min(stale, number - 1), highest);
             highest = number;
-            live = null; // No more resends: they precede new publishes.
+            live = null; // An origin sends all its resends before any new publish, so none can follow.
         }
 
         /** The stamp of the last new publish. */
@@ -118,7 +118,10 @@ final class Stamps {
             isDamaged = true;
         }
 
-        /** Raises {@link #refused}, and remembers that the publishes since the previous refusal were accepted. */
+        /**
+         * Raises {@link #refused} to {@code number}, and remembers that the publishes after the previous refusal, up to
+         * {@code lastTaken}, were accepted.
+         */
         private void refuseUpTo(long number, long lastTaken) {
             if (number > refused) {
                 addRun(new Run(refused, Math.min(number, lastTaken)));
@@ -139,7 +142,7 @@ final class Stamps {
             return new Summary(highest, refused, List.copyOf(taken));
         }
 
-        /** Merges in what an earlier history of this origin has recorded. */
+        /** Merges in what was recorded about this origin earlier, by this leader or a previous one. */
         private void merge(Summary other) {
             refuseUpTo(other.refused, highest);
             highest = Math.max(highest, other.highest);
@@ -150,8 +153,8 @@ final class Stamps {
         }
 
         /**
-         * On its first call, merges the summary that an earlier leader has saved. It does not if the log is damaged,
-         * because a damaged message must not count as accepted.
+         * On its first call, merges what an earlier leader has saved about this origin. It merges nothing if the log is
+         * damaged, because a message that was lost there must not count as accepted.
          */
         void recall(SavedStamps saved) {
             Summary earlier = hasRecalled ? null : saved.of(origin.id());
@@ -189,8 +192,8 @@ final class Stamps {
     }
 
     /**
-     * Registers the history that was read from the log for a resuming origin, merged with what this leader already
-     * knows.
+     * Registers the {@link History} that was read from the log for a resuming origin, after merging it with what this
+     * leader already knows of that origin.
      */
     void resume(History read) {
         Origin origin = read.origin;

@@ -25,8 +25,8 @@ public final class Message implements PublishedMessage {
     private final MessageHeader header;
     private final byte[] body;
 
-    // Copies of the sizes, which are all that a queue needs. The queue's CPU core then fetches one cache line from the
-    // publisher's core, instead of one per array.
+    // Copies of the arrays' sizes, which are all that a queue needs to know. With them, the queue's CPU core fetches
+    // only this object from the cache of the publisher's core, and none of the arrays.
     private final int bodyBytes;
     private final int footprint;
 
@@ -93,10 +93,11 @@ public final class Message implements PublishedMessage {
     }
 
     /**
-     * The encoded properties. For a message that is passed to a deprecated exchange plugin, they are in the format of
-     * AMQP 0-9-1.
+     * The encoded properties. They are in the format of AMQP 0-9-1 if the message is passed to an exchange plugin that
+     * uses the deprecated interface.
      *
-     * @deprecated only for routers of {@code io.jumpmq.broker.exchange.ExchangeType}; use {@link #header()}
+     * @deprecated only for exchange plugins that implement {@code io.jumpmq.broker.exchange.ExchangeType}; use {@link
+     *     #header()}
      */
     @Deprecated
     @SuppressWarnings("InlineMeSuggester") // Only already compiled plugins call it.

@@ -66,7 +66,7 @@ public abstract class MessageHeader {
         return properties().messageId();
     }
 
-    /** The {@link #messageId} in bytes, which also tell ids apart that are not valid UTF-8. */
+    /** The {@link #messageId} as bytes. Unlike the text, they distinguish ids that are not valid UTF-8. */
     public byte @Nullable [] messageIdBytes() {
         String id = messageId();
         return id == null ? null : id.getBytes(StandardCharsets.UTF_8);
@@ -94,15 +94,15 @@ public abstract class MessageHeader {
     public abstract MessageProperties properties();
 
     /**
-     * Returns a copy with one integer header set, whose name begins with {@code x-}. The field has 32 bits if the value
-     * fits, because some clients read 64-bit fields as unsigned.
+     * Returns a copy in which one header is set to an integer. The name must begin with {@code x-}. The field has 32
+     * bits if the value fits, because some clients read 64-bit fields as unsigned.
      */
     public abstract MessageHeader with(String name, long value);
 
-    /** Returns a copy with one string header set, whose name begins with {@code x-}. */
+    /** Returns a copy in which one header is set to a string. The name must begin with {@code x-}. */
     public abstract MessageHeader with(String name, String value);
 
-    /** Returns a copy without one header, whose name begins with {@code x-}. */
+    /** Returns a copy without one header. The name must begin with {@code x-}. */
     public abstract MessageHeader without(String name);
 
     /**

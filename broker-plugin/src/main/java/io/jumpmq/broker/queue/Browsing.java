@@ -24,7 +24,8 @@ final class Browsing {
     private long next;
 
     /**
-     * Whether an unsettled delivery in the page's range has released its body, which must then be read from the log.
+     * Whether the page includes an unsettled delivery whose body was dropped from memory, and so must be read from the
+     * log.
      */
     private boolean hasReleased;
 

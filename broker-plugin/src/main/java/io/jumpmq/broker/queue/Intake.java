@@ -63,8 +63,8 @@ final class Intake {
             boolean redelivered,
             @Nullable PublishTicket ticket,
             long nowMillis) {
-        // A remaining-TTL header is honoured only from the broker's own publishers, which are those that retry refused
-        // messages.
+        // Honour the remaining-TTL header only if the broker itself has sent the message, so that a client cannot set
+        // it. Only the broker's own publishes are retried after a refusal, which is how they are recognized here.
         long ttl = ticket != null && ticket.retriesRefusal() ? RemainingTtl.of(arriving) : QueueEntry.NEVER;
         Message message = ttl == QueueEntry.NEVER ? arriving : RemainingTtl.detach(arriving);
         MessageId id = window.idOf(message);
@@ -72,7 +72,7 @@ final class Intake {
             if (window.discard(message, ticket)) {
                 return true;
             }
-            id = null; // The message is exempt from deduplication, and the window already has its id.
+            id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
         }
         if (wouldOverflow(settings, message)) {
             refuse(settings, message, ticket, nowMillis);
@@ -145,7 +145,8 @@ final class Intake {
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {
         counters.countRefusal();
         if (settings.overflow() == Overflow.REJECT_PUBLISH_DLX && (ticket == null || !ticket.retriesRefusal())) {
-            // The dead letter gets no stamp, because a stamp would say that the publish was accepted.
+            // The dead letter gets no stamp. A later leader that found one in the log would conclude that the queue had
+            // accepted this publish.
             deadLetters.refused(newEntry(message, null, QueueEntry.NEVER, nowMillis));
         } else if (ticket == null) {
             output.dropped(DeathReason.MAXLEN);

@@ -88,7 +88,7 @@ public final class KeyControl {
         return outcome;
     }
 
-    /** Rejects the message that {@link #find} has found. */
+    /** Rejects the message that {@link #find} has found, so that the key's later messages can be delivered. */
     public Outcome skip(Found found, long nowMillis) {
         return found.message == null || deliveries.skip(found.message, nowMillis)
                 ? found.outcome
@@ -96,10 +96,12 @@ public final class KeyControl {
     }
 
     /**
-     * Returns the {@linkplain Backlog#keyId key ids} for a key that an operator names. In a plain queue, these are the
-     * positions of the key's failing messages, or else of the oldest unacknowledged message if it has this key. In an
-     * elastic queue, the id is the key's hash. A stuck key is matched by its listed text, which may be shortened, or
-     * may represent a value that is not a string.
+     * Returns the {@linkplain Backlog#keyId internal ids} of a key that an operator has named. In an elastic queue, the
+     * id is the key's hash. In a plain queue, the ids are the positions of the failing messages with this routing key,
+     * or else the position of the oldest unacknowledged message if it has this routing key.
+     *
+     * <p>Stuck keys are first compared by the text under which they are listed. Hashing that text could give the wrong
+     * id, because it may be a shortened key, or stand for a value that is not a string.
      */
     private List<Long> idsOf(byte[] key) {
         List<Long> listed = retries.stuck().values().stream()
@@ -125,8 +127,8 @@ public final class KeyControl {
     /**
      * Finds a key's oldest ready or unsettled message, at once or after reading the log.
      *
-     * @param position the position that the message must have, or {@link KeyOperations#ANY_POSITION}. In a plain queue
-     *     it selects the message
+     * @param position the position that the message must have, or {@link KeyOperations#ANY_POSITION}. In a plain queue,
+     *     it selects among several failing messages with this routing key
      */
     public void find(byte[] key, long position, Receiver<Found> receiver) {
         List<Long> ids = idsOf(key);

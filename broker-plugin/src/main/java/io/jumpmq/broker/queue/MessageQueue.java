@@ -159,7 +159,8 @@ public final class MessageQueue {
     }
 
     /**
-     * Accepts or refuses a publish that may be resent after a failover. Returns whether the message was accepted.
+     * As {@link #publish(Message, PublishTicket, long)}, for a publish that may be sent again after a failover. Returns
+     * whether the message was accepted.
      *
      * @param redelivered whether an earlier leader may have delivered the message
      */
@@ -240,7 +241,7 @@ public final class MessageQueue {
         return entry == null ? QueueEntry.NEVER : entry.expiresAtMillis();
     }
 
-    /** See {@code QueueLeader.browse}. */
+    /** Reads a page of messages from a position on, without delivering them. */
     public void browse(long position, Receiver<Browsed> receiver) {
         Browsing browsing = new Browsing(position, nextPosition());
         unacked.entries().forEach(browsing::offer);
@@ -249,8 +250,8 @@ public final class MessageQueue {
     }
 
     /**
-     * Fetches a browsed message, wherever it is in the queue, as an unsettled delivery. Returns null if it is not
-     * ready.
+     * Takes a message that {@link #browse} has returned out of the backlog, wherever it is, and makes it an unsettled
+     * delivery. Returns null if the message is no longer ready.
      */
     public @Nullable Delivery take(LogListener.Stored stored, long nowMillis) {
         int attempt = deliveries.claim(stored, null);
@@ -309,8 +310,9 @@ public final class MessageQueue {
     }
 
     /**
-     * Forwards more dead letters or due delayed messages, after a target queue's confirm has freed credit. New messages
-     * go before retries, so that a long backlog of retries does not delay them.
+     * Sends more dead letters or due delayed messages to their target queues. It is called when a target has answered,
+     * since that may allow more to be sent. New messages go before retries, so that a long backlog of retries does not
+     * delay them.
      */
     private void forward(long nowMillis) {
         deadLetters.send();
@@ -408,7 +410,7 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** See {@code QueuePort.credit}. */
+    /** Gives a consumer credit for this many more deliveries; see {@code QueuePort.credit}. */
     public void credit(QueueConsumer consumer, int count, boolean drain, long nowMillis) {
         consumer.grantCredit(count);
         consumers.resume(consumer);
@@ -426,16 +428,17 @@ public final class MessageQueue {
         }
     }
 
-    /** See {@code QueuePort.setPrefetch}. */
+    /** Changes a consumer's prefetch limit. The consumer keeps the deliveries that it holds. */
     public void setPrefetch(QueueConsumer consumer, int prefetch, long nowMillis) {
         consumer.setPrefetch(prefetch);
         consumers.resume(consumer);
         deliveries.deliverReady(nowMillis);
     }
 
-    // Resumption. These calls deliver nothing, so that several take effect together; call tick() after them.
+    // For resumptions. These calls deliver nothing, so that several of them take effect together. Call tick() after the
+    // last one.
 
-    /** As {@link #add}. */
+    /** As {@link #add}, but it delivers nothing yet. */
     public ConsumeOutcome join(QueueConsumer consumer, long nowMillis) {
         ConsumeOutcome outcome = check(consumer);
         if (outcome == ConsumeOutcome.ACCEPTED) {
@@ -601,7 +604,9 @@ public final class MessageQueue {
         deliveries.deliverReady(nowMillis);
     }
 
-    /** See {@code QueueLeader.logEverything}. */
+    /**
+     * Sets whether transient messages are written to the log too, so that the queue can move to another node with them.
+     */
     public void logEverything(boolean on) {
         storage.setLogsEverything(on);
         if (on) {
@@ -610,9 +615,10 @@ public final class MessageQueue {
     }
 
     /**
-     * Prepares the log for the next leader or restart, and returns the position up to which messages may have been
-     * delivered. A queue with priorities does not deliver by position, so it also records in the log which later
-     * messages were requeued. An elastic queue saves its assignment table.
+     * Prepares the log for the next leader or a restart. Returns the highest position that may have been delivered; the
+     * next leader marks the messages up to it as redelivered. A queue with priorities does not deliver in the order of
+     * positions, so it also records in the log which later messages were requeued. An elastic queue saves the table of
+     * its buckets' owners.
      */
     public long noteSeen() {
         feed.saveTable();

@@ -82,8 +82,8 @@ final class OverdueDeliveries {
     }
 
     /**
-     * Adds the overdue keys to the figures of failing keys. Any thread may call it. A plain queue's head is not
-     * counted, because it does not block other messages.
+     * Adds the keys with an overdue delivery to the statistics of failing keys. Any thread may call it. A plain queue's
+     * oldest unacknowledged message is not counted, because it does not block other messages.
      */
     StuckFigures addTo(StuckFigures failing) {
         return new StuckFigures(

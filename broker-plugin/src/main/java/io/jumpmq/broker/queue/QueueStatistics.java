@@ -105,7 +105,10 @@ public final class QueueStatistics {
         return ready.bytes();
     }
 
-    /** The memory size of the ready messages that consumers could work off if publishers paused. */
+    /**
+     * The memory of the ready messages by which the consumers are behind, for flow control. Messages that would stay
+     * even if publishers paused, such as parked ones, do not count.
+     */
     public long lagBytes() {
         return ready.lagBytes();
     }

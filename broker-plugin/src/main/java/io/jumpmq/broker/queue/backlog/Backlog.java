@@ -24,7 +24,10 @@ public interface Backlog {
     /** Size of the bodies. */
     long bytes();
 
-    /** The memory size of the messages that consumers could work off if publishers paused. */
+    /**
+     * The memory of the ready messages by which the consumers are behind, for flow control. Messages that would stay
+     * even if publishers paused, such as parked ones, do not count.
+     */
     long lagBytes();
 
     /** Whether delivery has stopped at a message that cannot be read. Any thread may call it. */
@@ -76,8 +79,9 @@ public interface Backlog {
     default void unpark(long keyId) {}
 
     /**
-     * Whether {@link #recover} has just found a message at this position in the key's bucket. Only elastic queues
-     * implement it, because only their keys can be paused.
+     * Whether the key's bucket has a message at this position after {@link #recover}. It is used to check that the
+     * message for which a key was paused still exists. Only elastic queues implement it, because only their keys can be
+     * paused.
      */
     default boolean hasRecovered(long keyId, long position) {
         return false;
@@ -104,11 +108,12 @@ public interface Backlog {
     void pageOut(long keepBytes);
 
     /**
-     * Allows another attempt to load paged-out messages, because memory has been released since the last was refused.
+     * Allows another attempt to load paged-out messages. The last attempt could not reserve memory, and some has been
+     * released since.
      */
     void resume();
 
-    /** Adds the messages that the log had before the queue started. */
+    /** Restores the messages that were in the log when the queue started. */
     void recover(LogListener.Recovered found);
 
     /** Receives the result of loading paged-out messages from the log. */
@@ -117,6 +122,9 @@ public interface Backlog {
     /** Notes that a message has been delivered, so that it is marked as redelivered if it comes from the log again. */
     void markSeen(QueueEntry entry);
 
-    /** See {@code MessageQueue.noteSeen}. */
+    /**
+     * Returns the highest position that may have been delivered, so that the next leader can mark messages as
+     * redelivered; see {@code MessageQueue.noteSeen}.
+     */
     long noteSeen(boolean hasUnacknowledged, long nextPosition);
 }

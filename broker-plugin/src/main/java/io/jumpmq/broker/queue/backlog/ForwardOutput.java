@@ -9,7 +9,8 @@ public interface ForwardOutput {
     /**
      * A message as it is published to the exchange, and the queues that it is routed to.
      *
-     * @param targets the queues, without duplicates. An unroutable message has one placeholder target
+     * @param targets the queues, without duplicates. For an unroutable message it holds one placeholder, whose answer
+     *     says whether the message is dropped or retried
      */
     record Route(Message message, List<Target> targets) {}
 
@@ -56,8 +57,8 @@ public interface ForwardOutput {
     }
 
     /**
-     * Whether another message may be sent. If not, a later answer or {@code MessageQueue.tick} prompts the queue to ask
-     * again.
+     * Whether flow control allows another message to be sent. If not, the queue asks again after a target's next
+     * answer, or at the next {@code MessageQueue.tick}.
      */
     default boolean hasCredit() {
         return true;

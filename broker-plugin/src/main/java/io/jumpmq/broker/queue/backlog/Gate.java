@@ -17,7 +17,10 @@ import java.util.ArrayDeque;
  * </ul>
  */
 public final class Gate {
-    /** The most releases that are remembered. Beyond that, the two oldest are merged, which can only lengthen a TTL. */
+    /**
+     * The most {@link Release} records that are kept. Beyond that, the two oldest are merged, which can only lengthen a
+     * TTL.
+     */
     private static final int MAX_RELEASES = 100;
 
     /** The gate released the positions from {@code first} to below {@code end} at this time. */
@@ -137,8 +140,8 @@ public final class Gate {
     }
 
     /**
-     * Whether the queue must drop its oldest message. If it overflows after all released messages have left, the whole
-     * backlog counts towards the length limits again.
+     * Whether the queue must drop its oldest message to meet a length limit. It also ends the exemption from the
+     * limits, if the queue overflows while the gate is open and all messages that the gate once held have left.
      */
     public boolean requiresDrop() {
         shrinkExemption();
@@ -186,9 +189,9 @@ public final class Gate {
     }
 
     /**
-     * Restores an earlier leader's gate once the backlog has recovered, and moves it to {@code next}, its current
-     * position in the catalog. The log does not say how many messages were held, so the whole backlog is exempt if any
-     * of it may have been.
+     * Restores the gate that an earlier leader has stored, once the backlog has recovered. It then moves the gate to
+     * {@code next}, the position that the current ring waits require. The log does not say how many messages were held
+     * back, so if any may have been, the whole backlog is exempt from the length limits.
      *
      * @param encoded empty if no leader has stored its gate
      */

@@ -4,12 +4,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The positions of the messages that a {@link PagedSequence} has paged out, as ranges.
+ * The positions of the messages that a {@link PagedSequence} has paged out, as ranges. There are two kinds of range:
  *
- * <p>Messages that have never been delivered share one range, the <i>tail</i>. Every ready message of the sequence's
- * priorities that the log has in that range is paged out. Requeued messages may lie between messages that are not paged
- * out, such as unacknowledged ones. So they are recorded in <i>runs</i>: ranges of consecutive positions that are all
- * paged out. All runs precede the tail.
+ * <ul>
+ * <li>The <i>tail</i> covers the messages that have never been delivered. It may have gaps: the log knows which
+ *     positions in it hold a ready message of the sequence's priorities, and all of those are paged out.
+ * <li>A <i>run</i> has no gaps: each of its positions holds a paged-out message. Requeued messages are recorded in
+ *     runs, because they may lie between messages that are not paged out, such as unacknowledged ones. All runs precede
+ *     the tail.
+ * </ul>
  */
 final class PagedPositions {
     /** The value of {@link #first} when nothing is paged out. */
@@ -56,7 +59,9 @@ final class PagedPositions {
         first = Math.min(first, position);
     }
 
-    /** Shortens the first range so that it starts behind this position, or removes it. */
+    /**
+     * Removes the positions up to and including this one from the first range, and drops the range if none are left.
+     */
     void removeUpTo(long position) {
         if (isFirstRun()) {
             long end = runs.pollFirstEntry().getValue();
@@ -70,8 +75,8 @@ final class PagedPositions {
     }
 
     /**
-     * Splits the range that contains a position; what precedes the position becomes a run. Returns whether there was
-     * such a range.
+     * Removes one position by splitting the range that contains it. The part before the position becomes a run. Returns
+     * whether any range contained the position.
      */
     boolean remove(long position) {
         Map.Entry<Long, Long> run = runs.floorEntry(position);

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PagedSequence {
     /**
-     * The ticket (the id in load requests) of the sequence of dead letters. The ticket of any other sequence is its
-     * index in the {@link PriorityBacklog}.
+     * The id that the sequence of dead letters uses in its load requests to the log (their {@code ticket}). Any other
+     * sequence uses its index in the {@link PriorityBacklog}.
      */
     public static final int DEAD = -1;
 
@@ -57,8 +57,9 @@ public final class PagedSequence {
     private long taken = -1;
 
     /**
-     * Up to this position, the log may have messages of these priorities that are not in this sequence. So paged-out
-     * positions up to it are recorded one by one, and not as part of a wide range.
+     * A message at or below this position is recorded individually when it is paged out. It must not become part of a
+     * wide range of positions, because the log may have other messages in that range that do not belong to this
+     * sequence.
      */
     private long exactUpTo;
 
@@ -68,7 +69,10 @@ public final class PagedSequence {
     private @Nullable Load load;
     private int lastLoadBytes = Pager.MAX_LOAD_BYTES;
 
-    /** Messages up to this position may have been delivered before. */
+    /**
+     * Messages up to this position may have been delivered before, so they are marked as redelivered when they are
+     * loaded.
+     */
     long seen = -1;
 
     /**
@@ -286,9 +290,9 @@ public final class PagedSequence {
     }
 
     /**
-     * Pages out new messages at once if the paged-out messages in front of them exceed the queue's memory allowance.
-     * They would be paged out before their delivery anyway, and until then the garbage collector would copy them to the
-     * old generation.
+     * Pages out newly published messages at once if the paged-out messages ahead of them already exceed the queue's
+     * memory allowance. The new messages would be paged out before their delivery anyway, and meanwhile the garbage
+     * collector would copy them to the old generation.
      */
     void pageOutDistant() {
         if (pager.count() > 0 && pager.count() * pager.messageBytes() > storage.keepBytes()) {
@@ -333,7 +337,7 @@ public final class PagedSequence {
         pager.pageOut(entry);
     }
 
-    /** Adds the messages between two positions that the log had before the queue started. */
+    /** Restores the messages between two positions that were in the log when the queue started. */
     public void recover(long first, long last, LogListener.Group group) {
         if (ticket == DEAD) {
             positions.addExactly(first);
@@ -370,7 +374,7 @@ public final class PagedSequence {
      * Loads the next messages, unless a load is in flight or no memory can be reserved.
      *
      * @param keepBytes how much this sequence may keep in memory
-     * @param outstandingBytes see {@link QueueOutput#reserve}
+     * @param outstandingBytes the memory that the queue cannot page out; see {@link QueueOutput#reserve}
      */
     public void load(int maxMessages, long keepBytes, long outstandingBytes) {
         if (load != null || pager.isStopped() || pager.count() == 0) {
@@ -389,15 +393,16 @@ public final class PagedSequence {
     }
 
     /**
-     * Allows another attempt to load paged-out messages, because memory has been released since the last was refused.
+     * Allows another attempt to load paged-out messages. The last attempt could not reserve memory, and some has been
+     * released since.
      */
     void resume() {
         pager.resume();
     }
 
     /**
-     * Receives loaded messages from the log. They are discarded if the sequence was purged, or earlier messages were
-     * paged out meanwhile.
+     * Receives loaded messages from the log. They are discarded if, during the load, the sequence was purged or
+     * messages that precede them were paged out.
      */
     public void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");

@@ -88,7 +88,7 @@ public final class Pager {
         storage.countPagedOut(1, bodyBytes, isPersistent, pagedOut);
     }
 
-    /** Adds messages that the log had before the queue started. */
+    /** Counts messages that were in the log when the queue started as paged out. */
     public void recover(LogListener.Group group) {
         total.add(group.count(), group.bytes());
         storage.recovered(group, pagedOut);
@@ -188,8 +188,8 @@ public final class Pager {
     }
 
     /**
-     * Ends a {@link #load(long[])}. Returns one result for each position that the log got to before its size limit, in
-     * the order of the request.
+     * Ends a {@link #load(long[])}, and returns one result for each requested position, in the order of the request. If
+     * the log stopped at the load's size limit, the remaining positions get no result.
      */
     public List<Page> pages(LogListener.Loaded loaded) {
         Map<Long, Page> answers = new HashMap<>();
@@ -200,7 +200,8 @@ public final class Pager {
         for (LogListener.Unreadable one : loaded.unreadable()) {
             answers.put(one.position(), new Page(one.position(), null, one.bodyBytes(), loaded.stops()));
         }
-        // The log reads the positions in order up to its size limit, so a position that it has skipped does not exist.
+        // The log reads the positions in order until it reaches the size limit. So if it returns a later position but
+        // not an earlier one, it has no message at the earlier one.
         boolean foundNone = answers.isEmpty();
         List<Page> pages = new ArrayList<>();
         for (int i = 0; i < requested.length && (foundNone || !answers.isEmpty()); i++) {

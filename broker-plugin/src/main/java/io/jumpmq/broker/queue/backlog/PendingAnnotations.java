@@ -11,14 +11,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changed headers of deliveries whose bodies were released from memory. The log rewrites only whole messages, so
- * each body is read first, one at a time. A header stays here until its message is loaded or deleted, because a load
- * may have started before the rewrite.
+ * Keeps the changed headers of unsettled deliveries whose bodies were dropped from memory. The log can only rewrite a
+ * whole message, so this class first loads the body, for one message at a time. A header stays here until the queue
+ * loads or deletes its message, because a load that started before the rewrite returns the old header.
  */
 public final class PendingAnnotations {
     public static final int TICKET = -3;
 
-    /** @param entry has the latest header, delivery count and death of its message */
+    /**
+     * A message whose header has changed, and the memory that it takes.
+     *
+     * @param entry holds the message's latest header, delivery count and death reason
+     */
     private record Pending(QueueEntry entry, int footprint) {}
 
     private final MessageLog log;
@@ -53,7 +57,7 @@ public final class PendingAnnotations {
         }
     }
 
-    /** Takes the log's answer to a load. */
+    /** Receives a loaded body, writes the message to the log with its new header, and starts the next load. */
     public void loaded(LogListener.Loaded loaded) {
         Pending pending = byPosition.get(unwritten.remove());
         if (pending != null && !loaded.messages().isEmpty()) {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue's ready messages, in one {@link PagedSequence} for each priority, and the choice of the next one.
  *
- * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and urgent, and the
- * rules of RabbitMQ 4.2:
+ * <p>A classic queue delivers the highest priority first. A quorum queue has two priorities, normal and high (called
+ * <i>urgent</i> here), and the rules of RabbitMQ 4.2:
  *
  * <ol>
  * <li>Requeued messages go first, the oldest first.
@@ -165,8 +165,8 @@ public final class PriorityBacklog implements Backlog {
     }
 
     /**
-     * Releases the oldest parked message if it would be the head without its retry delay, so that the caller can drop
-     * it.
+     * Ends the retry delay of the oldest parked message, if it would be the head without that delay. The caller can
+     * then drop it from the head.
      */
     public void unparkHead() {
         if (parked != null && parked.sum.count() > 0) {
@@ -360,9 +360,10 @@ public final class PriorityBacklog implements Backlog {
     }
 
     /**
-     * See {@code MessageQueue.noteSeen}. An urgent message that has overtaken a backlog must not cause that whole
-     * backlog to be marked as redelivered. So its position is used only if its delivery count in the log does not show
-     * that it was delivered.
+     * Returns the position up to which the next leader must mark messages as redelivered; see {@code
+     * MessageQueue.noteSeen}. An urgent message may have overtaken a long backlog, which should not all be marked. So
+     * the position of a requeued urgent message is used only if the log has no delivery count for it, from which the
+     * next leader could tell that it was delivered.
      */
     @Override
     public long noteSeen(boolean hasUnacknowledged, long nextPosition) {

@@ -20,7 +20,9 @@ public interface QueueOutput extends ForwardOutput {
         return Integer.MAX_VALUE;
     }
 
-    /** Whether the queue is replicated, so that this leader may be replaced before it learns of that. */
+    /**
+     * Whether the queue is replicated. If so, another leader may already have replaced this one without its knowledge.
+     */
     default boolean isReplicated() {
         return false;
     }
@@ -39,7 +41,7 @@ public interface QueueOutput extends ForwardOutput {
      * memory has been released.
      *
      * @param outstandingBytes the memory that the queue cannot page out, such as unsettled deliveries, plus the size of
-     *     the next message; 0 if the loaded messages will not stay in such memory
+     *     the next message. It is 0 if the loaded messages cannot pile up as unsettled deliveries
      */
     default boolean reserve(long bytes, long outstandingBytes) {
         return true;

@@ -103,7 +103,8 @@ public final class QueueStorage {
     }
 
     /**
-     * As {@link #store}, but a persistent message's confirm waits for the log even if the message is consumed first.
+     * As {@link #store}, but a persistent message is confirmed only once the log has made it durable, even if it is
+     * consumed before that.
      */
     public void storeUntilSafe(QueueEntry entry, @Nullable PublishTicket ticket) {
         store(entry, ticket, false);
@@ -144,7 +145,10 @@ public final class QueueStorage {
         afterLoad = listener;
     }
 
-    /** Sets whether transient messages are appended too, when they are published or come back as dead letters. */
+    /**
+     * Sets whether transient messages are also appended to the log when they are published, or when they wait as dead
+     * letters.
+     */
     public void setLogsEverything(boolean on) {
         logsEverything = on;
     }
@@ -214,8 +218,8 @@ public final class QueueStorage {
     }
 
     /**
-     * Records in the log that a stored message was requeued. With priorities, a restarted queue cannot infer that from
-     * the position.
+     * Records in the log that a stored message was requeued, so that it is marked as redelivered after a restart. A
+     * queue with priorities does not deliver in the order of positions, so it cannot infer that from the position.
      */
     void recordReturn(QueueEntry entry) {
         if (entry.logged() && entry.redelivered() && entry.death() == null) {
@@ -242,7 +246,7 @@ public final class QueueStorage {
         mayPageOut = true;
     }
 
-    /** See {@code MessageQueue.takeMayPageOut}. */
+    /** Whether {@link #noteMayPageOut} was called, or a message was requeued, since the last call. */
     public boolean takeMayPageOut() {
         boolean may = mayPageOut;
         mayPageOut = false;
@@ -256,7 +260,10 @@ public final class QueueStorage {
         }
     }
 
-    /** Counts the header of a message that stays in memory. */
+    /**
+     * Adds a message's header to the count of memory in use, unless it is already counted. Call it for each message
+     * that stays in memory.
+     */
     public void countHeaders(QueueEntry entry) {
         if (!entry.headersCounted()) {
             entry.markHeadersCounted(true);
@@ -310,12 +317,15 @@ public final class QueueStorage {
         }
     }
 
-    /** See {@code MessageQueue.newestRemoved}. */
+    /** An upper bound for the positions of the messages that were removed. */
     public long newestRemoved() {
         return newestRemoved;
     }
 
-    /** See {@code MessageQueue.takeOldestRemoved}. */
+    /**
+     * The lowest position among the messages that were removed since the last call; {@link Long#MAX_VALUE} if there
+     * were none.
+     */
     public long takeOldestRemoved() {
         long oldest = oldestRemoved;
         oldestRemoved = Long.MAX_VALUE;
@@ -335,7 +345,7 @@ public final class QueueStorage {
         }
     }
 
-    // Paged-out messages. Each call also updates {@code part}, the counts of the calling Pager.
+    // Paged-out messages. Each method updates both the queue's totals and "part", the counts of the calling Pager.
 
     /** Counts a message as paged out, and appends it to the log if it is not there yet. */
     void pageOut(QueueEntry entry, Sum.PagedOut part) {
@@ -356,7 +366,7 @@ public final class QueueStorage {
         }
     }
 
-    /** Counts messages that the log had before the queue started. */
+    /** Counts messages that were in the log when the queue started as paged out. */
     void recovered(LogListener.Group group, Sum.PagedOut part) {
         countPagedOut(group.count(), group.bytes(), false, part);
         part.persistent.add(group.persistentCount(), group.persistentBytes());

@@ -4,8 +4,9 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 
 /**
- * Carries the rest of a message's time to live from one queue to the next, without changing its properties. It is a
- * header, because it has to cross nodes. The next queue removes it.
+ * Carries the rest of a message's time to live along when the broker moves the message to another queue, without
+ * changing its expiration property. The value travels in an internal header, because the other queue may be on another
+ * node. That queue removes the header.
  */
 public final class RemainingTtl {
     private static final String HEADER = "x-jumpmq-ttl";

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * round-robin order, and rejoins at the end when it is unblocked.
  */
 public final class QueueConsumer {
-    /** A group of consumers that a dispatcher treats as one. */
+    /** A member of an elastic queue: a group of consumers that share the same buckets. */
     public interface Member {}
 
     /**
-     * An output window so negative that reports of written bytes cannot make it positive again. It blocks a suspended
-     * consumer.
+     * The output window of a suspended consumer. It is so negative that reports of written bytes cannot make it
+     * positive, so the consumer stays blocked.
      */
     private static final int SHUT_WINDOW = Integer.MIN_VALUE / 2;
 
@@ -61,7 +61,7 @@ public final class QueueConsumer {
     /** Whether the queue has asked its channel for credit, and received none since. */
     private boolean wantsCredit;
 
-    // RoundRobin owns the next four fields.
+    // Only RoundRobin changes the next four fields, with which it links the consumers into lists.
     RoundRobin.@Nullable Rank rank;
 
     @Nullable QueueConsumer previous;
@@ -88,7 +88,7 @@ public final class QueueConsumer {
         this.options = terms.member();
     }
 
-    /** Creates a consumer from the parts of a {@link Subscription} without member options. */
+    /** Creates a consumer from the fields of a {@link Subscription}, without the options for elastic queues. */
     public QueueConsumer(
             ConsumerEndpoint endpoint,
             String tag,
@@ -141,7 +141,7 @@ public final class QueueConsumer {
         return unacknowledged;
     }
 
-    /** The number of all its deliveries, which may overflow. */
+    /** How many messages it has received in total. The counter may wrap around. */
     public int delivered() {
         return delivered;
     }
@@ -162,7 +162,7 @@ public final class QueueConsumer {
         return wantsCredit;
     }
 
-    /** Its member of an elastic queue, also after it has left. */
+    /** The elastic queue member that this consumer belongs to, or belonged to before it left; null in a plain queue. */
     public @Nullable Member member() {
         return member;
     }
@@ -257,7 +257,10 @@ public final class QueueConsumer {
         return unwrittenBytes - before;
     }
 
-    /** A throttled consumer gets no message, whatever its prefetch limit. */
+    /**
+     * Stops or resumes deliveries to this consumer because memory for unsettled deliveries is short. A throttled
+     * consumer gets no message, whatever its prefetch limit.
+     */
     public void setThrottled(boolean on) {
         isThrottled = on;
     }

@@ -124,7 +124,10 @@ public final class RoundRobin {
         putBelow(above, rank.lower);
     }
 
-    /** Makes {@code rank} the one that follows {@code above}, which is null if it is to be the highest. */
+    /**
+     * Links {@code rank} into the list of priorities directly below {@code above}, or as the highest if {@code above}
+     * is null.
+     */
     private void putBelow(@Nullable Rank above, @Nullable Rank rank) {
         if (above == null) {
             highest = rank;

@@ -8,23 +8,29 @@ import java.util.List;
 
 /**
  * Stores the deduplication ids of persistent messages in the queue's log. A stored message contains its own id, so the
- * two become safe together. Before the message is deleted from the log, its id is copied to a <i>page</i>: an entry of
- * the {@link StateRecords} at a later position.
+ * two become safe together. Before the message is deleted from the log, its id is copied to a <i>page</i>: a
+ * {@linkplain StateRecords state record} that holds a list of ids.
  *
- * <p>The messages whose ids are in no page yet are the <i>tail</i>. They lie within {@link #TAIL_POSITIONS} and {@link
- * #TAIL_MILLIS} of the last page, where recovery looks for them.
+ * <p>The messages whose ids are in no page yet are the <i>tail</i>. They were all appended within {@link
+ * #TAIL_POSITIONS} positions and {@link #TAIL_MILLIS} ms after the last page. So recovery has to read only that part of
+ * the log to find their ids, and knows roughly when they arrived.
  */
 final class IdLog {
     static final int TAIL_POSITIONS = 1024;
     static final int TAIL_MILLIS = 100;
 
-    // Small pages are merged when they reach this number of ids, or this number of pages.
+    // Recent small pages are merged into one when they hold MERGE_IDS ids in total, or when there are MERGE_PAGES of
+    // them.
     private static final int MERGE_IDS = 1000;
     private static final int MERGE_PAGES = 256;
 
     private static final long NO_TAIL = Long.MAX_VALUE;
 
-    /** @param end the {@link IdSet}'s sequence number after the page's last id */
+    /**
+     * A page in the log.
+     *
+     * @param end the sequence number, in the {@link IdSet}, that follows the page's last id
+     */
     private record Page(long position, long end) {}
 
     private final IdSet ids;
@@ -54,13 +60,14 @@ final class IdLog {
         }
     }
 
-    /** Adds a stored message, whose id is in the set, to the tail. */
+    /** Notes that a message was appended to the log, and that its id is in the {@link IdSet} but in no page yet. */
     void appended(long position) {
         tailPosition = Math.min(tailPosition, position);
     }
 
     /**
-     * Writes a page if messages of the tail may be deleted or marked as dead next.
+     * Called before messages are deleted from the log or marked as dead. It writes a page if any of their ids may not
+     * be in a page yet.
      *
      * @param position the highest position that may be affected
      */
@@ -88,7 +95,7 @@ final class IdLog {
         tailPosition = NO_TAIL;
     }
 
-    /** Recovery has added the ids of the page at this position to the set. */
+    /** Registers a page that recovery has found at this position, after its ids were added to the {@link IdSet}. */
     void recovered(long position) {
         pages.add(new Page(position, ids.end()));
     }

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * The format in which {@link IdLog} stores a group of deduplication ids: a time, then each id with its own time. All
- * fields have eight bytes.
+ * The format in which {@link IdLog} stores a group of deduplication ids: the time of the page, then the two halves and
+ * the acceptance time of each id. All fields have eight bytes.
  */
 final class IdPage {
     private static final int ID_BYTES = 3 * Long.BYTES;

@@ -37,11 +37,14 @@ public final class IdRecovery {
             pagePosition = record.position();
             pageMillis = millis;
         } else {
-            storage.states().delete(record.position()); // Saved only for a leader transfer.
+            storage.states().delete(record.position()); // Transient ids are saved only for a leader transfer.
         }
     }
 
-    /** Reads the tail after the last state record, and then runs an action. */
+    /**
+     * Restores the ids of the messages that follow the last page, and then runs an action. Call it after all state
+     * records have been visited.
+     */
     public void finish(LogReplay replay, Runnable then) {
         long end = pagePosition == NO_PAGE ? 0 : pagePosition + 1 + IdLog.TAIL_POSITIONS;
         replay.readRange(pagePosition + 1, end, this::visitTail, () -> {
@@ -51,8 +54,9 @@ public final class IdRecovery {
     }
 
     /**
-     * Restores the id of a message after the last page. A dead message there must be one that the full queue refused,
-     * because a page is written before an accepted message dies. So a dead message's id is ignored.
+     * Restores the id of a message that follows the last page, unless the message is dead. A dead message there must be
+     * one that the full queue refused, because a page is always written before an accepted message dies. The id of a
+     * refused message must not be remembered.
      */
     private void visitTail(Stored stored) {
         boolean wasAccepted = !stored.isState() && stored.persistent() && stored.death() == null;

@@ -10,7 +10,10 @@ package io.jumpmq.broker.queue.dedup;
 final class IdSet {
     static final int CHUNK_IDS = 256;
 
-    /** An id takes three longs: its two halves, then its time in the upper bits and its distance in the lower bits. */
+    /**
+     * An id takes three longs. Two hold its hash. The third holds its time in the upper bits, and in the lower bits the
+     * distance to the previous id of its slot.
+     */
     private static final int WORDS = 3;
 
     private static final int DISTANCE_BITS = 24;

@@ -31,7 +31,11 @@ public final class DelayBacklog implements Backlog {
     private final TreeSet<QueueEntry> resident = new TreeSet<>(BY_DUE_TIME);
     private long residentBytes;
 
-    /** @param total counts its messages, and those that were taken and are still being forwarded */
+    /**
+     * Creates an empty backlog.
+     *
+     * @param total counts the messages in this backlog, and those that have left it but are still being forwarded
+     */
     public DelayBacklog(QueueStorage storage, DelayOutput delays, Sum total) {
         this.total = total;
         this.delays = delays;

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The paged-out messages of a {@link DelayBacklog}. The log's index has no due times, so a queue that starts reads all
- * its messages once; until that scan ends, any of them may be the first. One load is in flight at most.
+ * The paged-out messages of a {@link DelayBacklog}. The log's index has no due times, so a queue that starts scans all
+ * its messages once to learn them. Until that scan ends, any unread message may be the next one due. At most one load
+ * is in flight.
  */
 final class DelayPaging {
 
@@ -78,8 +79,8 @@ final class DelayPaging {
     }
 
     /**
-     * Loads the first messages that are due. The destination queues' credit limits how many loaded messages can pile up
-     * in memory.
+     * Loads the next messages that are due. The destination queues' flow control limits how many loaded messages can
+     * pile up in memory.
      */
     void load(long wallMillis, long keepBytes) {
         int most = pager.messagesIn(keepBytes);

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets consumers keep their unsettled deliveries across a failover or a reconnection, by granting their {@linkplain
- * Resumption.Claim claims}. Granting returns the {@link Delivery#attempt} number with which to settle the delivery. The
- * delivery counts against the prefetch limit of the given consumer, if there is one. No method delivers a message.
+ * Resumption.Claim claims}. A method that grants a claim returns the {@link Delivery#attempt} number with which to
+ * settle the delivery. The delivery then counts against the prefetch limit of the given consumer, if there is one. No
+ * method sends a message to a consumer.
  */
 public interface Claimable {
     /**
@@ -30,14 +31,15 @@ public interface Claimable {
     int keep(Delivery delivery, @Nullable QueueConsumer consumer);
 
     /**
-     * Handles a claim to a message that the queue lacks. Returns {@code Resumed.GONE}, or an attempt number that
-     * {@linkplain Resumed#holdsBucketOnly only holds the message's bucket}.
+     * Handles a claim to a message that the queue no longer has. Returns {@code Resumed.GONE}, unless an elastic queue
+     * keeps the message's bucket with that consumer, to preserve order. It then returns {@linkplain
+     * Resumed#holdsBucketOnly an attempt number} whose settlement frees the bucket.
      */
     int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer);
 
-    /** See {@link LeaderPort#assign}. */
+    /** Records which origin on another node has these deliveries; see {@link LeaderPort#assign}. */
     void assign(List<Delivery> deliveries, DeliveryHolder holder);
 
-    /** The unsettled deliveries that are recorded for a remote origin; none for null. */
+    /** The unsettled deliveries that the origin with this {@link DeliveryHolder} has; none if it is null. */
     List<Delivery> heldBy(@Nullable DeliveryHolder holder);
 }

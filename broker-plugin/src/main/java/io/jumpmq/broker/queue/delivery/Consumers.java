@@ -25,9 +25,10 @@ public final class Consumers {
     private final Set<QueueConsumer> all = new LinkedHashSet<>(0);
 
     /**
-     * Removed consumers whose unsettled deliveries will be requeued: certainly if the channel has closed, and probably
-     * if it was the single active consumer. Deliveries pause until then, so that later messages do not overtake these.
-     * An elastic queue does not need this, because its buckets have holders.
+     * Removed consumers whose unsettled deliveries are expected to be requeued soon. That is certain if the consumer's
+     * channel has closed, and likely if a single active consumer was cancelled. Deliveries pause until then, so that
+     * later messages do not overtake the requeued ones. An elastic queue does not need this, because it delivers
+     * nothing from a bucket to another consumer until the bucket's deliveries are settled.
      */
     private final List<Awaited> awaited = new ArrayList<>();
 
@@ -102,8 +103,8 @@ public final class Consumers {
     }
 
     /**
-     * Ends the drains and returns their unused credit, except for consumers that could take a message which is being
-     * loaded.
+     * Ends the AMQP 1.0 drain requests, and returns the consumers' unused credit. A consumer's request stays open if a
+     * message that it could take is being loaded.
      */
     public void endWaits(Feed feed) {
         for (int i = draining.size() - 1; i >= 0; i--) {

@@ -8,10 +8,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Bounds the memory of a queue's unsettled deliveries, in two steps that the node triggers. First the queue releases
- * their bodies, and reads a body from the log again if its message is requeued. If that frees too little, it throttles
- * its consumers. Both need a log from which messages can be read back. Reasons: {@code
- * docs/decisions/0002-event-loops.md}.
+ * Bounds the memory of a queue's unsettled deliveries when the node is short of memory. First the queue drops their
+ * bodies from memory (<i>releases</i> them), and reads a body from the log again if its message is requeued. If that
+ * frees too little, it <i>throttles</i> its consumers to one unsettled delivery each. Both measures need a log from
+ * which messages can be read back. Reasons: {@code docs/decisions/0002-event-loops.md}.
  */
 public final class DeliveryMemory {
     private final UnackedMessages unacked;
@@ -39,7 +39,10 @@ public final class DeliveryMemory {
         return unacked.releasedBytes() > 0;
     }
 
-    /** Sets whether only the log keeps the bodies of unsettled deliveries, including those of earlier deliveries. */
+    /**
+     * Sets whether the bodies of unsettled deliveries are dropped from memory, so that only the log has them. It also
+     * applies to the deliveries that are already unsettled.
+     */
     public void setReleasesBodies(boolean on) {
         if (on != releasesBodies && storage.log().loads()) {
             releasesBodies = on;

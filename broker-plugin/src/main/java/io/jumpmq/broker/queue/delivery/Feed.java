@@ -11,8 +11,8 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which message leaves a {@code Backlog} next, and for which consumer. It drops what is expired or over the
- * length limit, and loads what is paged out.
+ * Decides which message leaves a {@code Backlog} next, and for which consumer. It also drops messages that have expired
+ * or exceed the length limit, and loads paged-out ones.
  */
 public interface Feed {
     void adopt(QueueSettings settings, long nowMillis);
@@ -47,7 +47,7 @@ public interface Feed {
     /** Removes the message for a get; null if there is none in memory. */
     @Nullable QueueEntry fetch(long nowMillis);
 
-    /** See {@code MessageQueue.awaitsLoad}. */
+    /** Whether a get must wait because the next message is paged out; see {@code MessageQueue.awaitsLoad}. */
     boolean awaitsLoad(boolean accumulates, long nowMillis);
 
     /** Whether a load is in flight that a get waits for. */
@@ -65,7 +65,10 @@ public interface Feed {
      */
     default void held(QueueEntry entry, @Nullable QueueConsumer consumer) {}
 
-    /** Adds the headers that a consumer has asked for. The consumer is null for a get. */
+    /**
+     * Returns the delivery with the headers {@code x-bucket} and {@code x-assignment} added, if its consumer has asked
+     * for them. The consumer is null for a get.
+     */
     default Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
         return delivery;
     }
@@ -86,7 +89,10 @@ public interface Feed {
 
     default void settled(QueueEntry entry) {}
 
-    /** See {@link Claimable#holdBucket}. */
+    /**
+     * Keeps a bucket with a consumer that claims a message which the queue no longer has; see {@link
+     * Claimable#holdBucket}.
+     */
     default int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
         return Resumed.GONE;
     }
@@ -102,7 +108,7 @@ public interface Feed {
     /** Restores the table of the buckets' owners that an earlier leader has saved. */
     default void restoreTable(byte[] table) {}
 
-    /** Saves the assignment table now, because the queue is stopping. */
+    /** Saves the table of the buckets' owners now, because the queue is stopping. */
     default void saveTable() {}
 
     /** Called when the queue is deleted, or stops on this node. */

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeadFeed implements Feed {
     /**
-     * A queue that only grows keeps this much of its head in memory, so that a new consumer gets messages while the
-     * next ones are loaded.
+     * A queue from which no messages leave keeps this much of its head in memory, so that a new consumer gets messages
+     * while the next ones are loaded.
      */
     private static final long HEAD_BYTES = 2L * Pager.MAX_LOAD_BYTES;
 
@@ -175,8 +175,8 @@ public final class HeadFeed implements Feed {
     }
 
     /**
-     * Loads the head for consumers, and more only while they take messages: otherwise loading and paging out could
-     * alternate forever.
+     * Loads the head if the queue has consumers. It reads further ahead only while they take messages; otherwise the
+     * same messages could be loaded and paged out again forever.
      */
     private void readAhead(boolean hasDelivered) {
         if (consumers.count() > 0

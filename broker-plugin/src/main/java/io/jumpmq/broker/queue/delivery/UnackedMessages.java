@@ -51,7 +51,7 @@ public final class UnackedMessages {
         return bytes;
     }
 
-    /** Size of the bodies that only the log has. */
+    /** The size of the bodies that were released: dropped from memory, so that only the log has them. */
     public long releasedBytes() {
         return releasedBytes;
     }
@@ -149,14 +149,14 @@ public final class UnackedMessages {
                 .toList();
     }
 
-    /** Records the holder of a delivery. It has no effect if the delivery is settled. */
+    /** Records which origin on another node has a delivery. It has no effect if the delivery is settled. */
     void assign(Delivery delivery, DeliveryHolder holder) {
         if (get(delivery.position(), delivery.attempt()) != null) {
             holders[find(delivery.position())] = holder;
         }
     }
 
-    /** The deliveries of a holder, in the order of their positions. */
+    /** The deliveries that the origin with this {@link DeliveryHolder} has, in the order of their positions. */
     List<Delivery> heldBy(DeliveryHolder holder) {
         return IntStream.range(0, holders.length)
                 .filter(at -> holders[at] == holder)

@@ -7,14 +7,21 @@ import io.jumpmq.broker.queue.port.Delivery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Adds {@code x-bucket} and {@code x-assignment} to the deliveries of consumers that ask for them. */
+/**
+ * Adds the headers {@code x-bucket} and {@code x-assignment} to the deliveries of consumers that ask for them. The
+ * value of {@code x-assignment}, the <i>assignment number</i>, rises whenever a bucket's messages go to a different
+ * consumer.
+ */
 final class AssignmentHeaders {
     private static final String BUCKET = "x-bucket";
     private static final String ASSIGNMENT = "x-assignment";
 
     private final AssignmentNumbers numbers;
 
-    /** By bucket, the consumer that has the current assignment number; null if the next delivery needs a new number. */
+    /**
+     * For each bucket, the consumer that received its current assignment number; null if the bucket's next delivery
+     * needs a new number.
+     */
     private final @Nullable QueueConsumer[] receivers;
 
     private final long[] current;

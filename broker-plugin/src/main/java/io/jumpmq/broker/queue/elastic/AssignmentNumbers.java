@@ -13,8 +13,9 @@ final class AssignmentNumbers {
     private static final long BLOCK = 1 << 20;
 
     /**
-     * The first number is at least the time multiplied by this, so that numbers also rise after a queue is redeclared
-     * or restored. The factor is small enough for the numbers to stay exact in JavaScript.
+     * The first number is at least the current time in milliseconds multiplied by this factor, so that numbers also
+     * rise after a queue is redeclared or restored. The factor is small enough for the numbers to stay exact in
+     * JavaScript.
      */
     private static final long NUMBERS_PER_MILLI = 1_000;
 

@@ -23,8 +23,8 @@ final class BucketDemand {
     private int pending;
 
     /**
-     * Whether the bucket's messages wait for a reason that moving it to another member would not fix. Each {@link
-     * LagMeter} measurement sets it anew.
+     * Whether the bucket's messages wait for a reason that moving it to another member would not fix, such as a message
+     * that keeps failing, or the gate. Each {@link LagMeter} measurement sets it anew.
      */
     boolean isStuck;
 
@@ -33,7 +33,10 @@ final class BucketDemand {
         completed++;
     }
 
-    /** Records a message's cost, as a multiple of its member's average. */
+    /**
+     * Records the cost of one message: its processing time, as a multiple of the average for the member that processed
+     * it.
+     */
     void took(double cost) {
         costs += Math.min(MAX_COST, (float) cost);
         if (++timed >= FADE_MESSAGES) {

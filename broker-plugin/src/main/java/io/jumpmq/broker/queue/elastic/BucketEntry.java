@@ -13,7 +13,10 @@ final class BucketEntry extends QueueEntry {
     /** While it is ready: the next message in memory of its {@link BucketLine}. */
     @Nullable BucketEntry next;
 
-    /** While it is unsettled: whether its bucket's holder has it. */
+    /**
+     * While it is unsettled: whether it was delivered to its bucket's holder, and not to a {@code basic.get} or another
+     * consumer.
+     */
     boolean isWithHolder;
 
     /** While it is unsettled: the lower 32 bits of the time of its delivery. A long would make the entry larger. */

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One bucket of an elastic queue: its ready messages, and its unsettled deliveries. Messages wait in a line that all
- * its keys share, and those of a parked key move to a {@link KeyLine}. The bucket delivers the oldest message among the
- * shared line and the lines of keys that are no longer parked.
+ * the bucket's keys share. The messages of a parked key move to a separate {@link KeyLine}. The bucket's next message
+ * is the oldest one in the shared line or in the line of a key that is no longer parked.
  */
 final class BucketLine {
     final int number;
@@ -31,7 +31,10 @@ final class BucketLine {
     /** A filter for parked keys: the bit {@code 1L << hash} is set for each of them. Other bits may be set too. */
     long parkedBits;
 
-    /** The position of the last message whose key was found not to be parked. */
+    /**
+     * The position of the last message whose key was checked and found not to be parked, so that it is not checked
+     * again.
+     */
     long passed = -1;
 
     int resumedMessages;
@@ -45,7 +48,7 @@ final class BucketLine {
     /** The value of {@link #count} that was last added to the owner's count of ready messages. */
     int counted;
 
-    // The order in which its owner serves it; see {@link BucketRanks}.
+    // Its place in the order in which its owner's buckets deliver; the lowest goes first. See {@link BucketRanks}.
     long rank;
     long rankedHead = PositionLine.NONE;
 
@@ -65,12 +68,15 @@ final class BucketLine {
     long waitingSinceMillis = QueueEntry.NEVER;
 
     /**
-     * Until this time, the {@link LagBalancer} does not move this heavily loaded bucket again to a member that would
-     * then have to give up other buckets.
+     * Until this time, the {@link LagBalancer} does not move this bucket again because of its heavy load. That keeps a
+     * hot key from moving from member to member.
      */
     long pinnedUntilMillis = Long.MIN_VALUE;
 
-    /** The owner's heap that contains this bucket; null unless its next message may be delivered. */
+    /**
+     * The heap of its owner's deliverable buckets that contains this bucket; null if its next message may not be
+     * delivered now.
+     */
     @Nullable BucketHeap heap;
 
     BucketLine(int number, @Nullable ElasticMember owner) {
@@ -132,9 +138,9 @@ final class BucketLine {
     }
 
     /**
-     * The hand-over rule: a consumer gets a message only if no other consumer has an unsettled delivery of this bucket.
-     * It gets a requeued message only after it has settled its other deliveries, since it would otherwise process that
-     * message after later ones.
+     * Whether a consumer may get the message at this position. It may not while another consumer has an unsettled
+     * delivery of this bucket. It gets a requeued message only after it has settled its other deliveries of the bucket,
+     * since it would otherwise process that message after later ones.
      *
      * @param limit how many unsettled deliveries the bucket may have
      */
@@ -143,7 +149,10 @@ final class BucketLine {
                 && (heldByHolder == 0 || (holder == consumer && heldByHolder < limit && position > heldUpTo));
     }
 
-    /** Counts an unsettled delivery. Returns whether it is the holder's, which {@link #release} needs to know. */
+    /**
+     * Counts an unsettled delivery of this bucket. The consumer becomes the bucket's holder if there is none. Returns
+     * whether the consumer is the holder, which must be passed to {@link #release} later.
+     */
     boolean hold(@Nullable QueueConsumer consumer, long position) {
         heldUpTo = Math.max(heldUpTo, position);
         if (consumer == null || (holder != null && holder != consumer)) {

@@ -30,7 +30,7 @@ final class BucketLoads {
         /** The line of each element of {@link #positions}. */
         final List<MessageLine> lineAt = new ArrayList<>();
 
-        /** The members that it serves, each with the index of its first position. */
+        /** The members whose messages it reads, each with the index of its first one in {@link #positions}. */
         final Map<ElasticMember, Integer> starts = new LinkedHashMap<>();
 
         long[] positions = new long[64];
@@ -44,8 +44,8 @@ final class BucketLoads {
         }
 
         /**
-         * Adds about {@code depth} next messages of a bucket, in equal parts from its shared line and from the lines of
-         * its keys that are no longer parked.
+         * Adds about {@code depth} of a bucket's next messages to this load. They come in equal parts from its shared
+         * line and from the lines of its keys that are no longer parked.
          */
         void add(BucketLine bucket, int depth) {
             KeyLines keys = bucket.keys;
@@ -206,8 +206,8 @@ final class BucketLoads {
     }
 
     /**
-     * Adds the waiting members' messages to a load. Each of a member's lines gets an equal part of its share, the
-     * oldest line first.
+     * Adds the waiting members' messages to a load, at most about {@code share} for each member. That number is divided
+     * equally among the member's lines, beginning with the line that delivers first.
      */
     private void addMembers(Load next, int share, long end) {
         for (Iterator<ElasticMember> members = waiting.iterator(); members.hasNext() && next.size() < end; ) {
@@ -242,7 +242,7 @@ final class BucketLoads {
         for (Map.Entry<ElasticMember, Integer> start : asked.starts.entrySet()) {
             buckets.wake(start.getKey());
             if (start.getValue() >= reached) {
-                waiting.add(start.getKey()); // It got nothing, so the next load serves it first.
+                waiting.add(start.getKey()); // The load ended before this member's messages, so serve it first.
             }
         }
     }

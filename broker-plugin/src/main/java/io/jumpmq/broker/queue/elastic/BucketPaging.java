@@ -37,7 +37,8 @@ final class BucketPaging {
     /** No paged-out message expires before this. */
     private long earliestExpiryMillis = QueueEntry.NEVER;
 
-    // The position and the expiry time of the last paged-out message that was the oldest in the queue.
+    // The position and the expiry time of the queue's oldest message, as of the last time that it was paged out. They
+    // tell when the head expires without loading it.
     private long oldestPosition = -1;
     private long oldestExpiryMillis;
 
@@ -85,9 +86,9 @@ final class BucketPaging {
     }
 
     /**
-     * How many bytes of messages may stay in memory: what the node has granted, but at least one byte for each
-     * paged-out message. The minimum is needed because a stalled member's backlog can be so long that its index takes
-     * almost all memory. The other members' messages would then all be read from disk.
+     * How many bytes of messages may stay in memory: what the node's memory budget has granted, but at least one byte
+     * for each paged-out message. Without that minimum, a stalled member's backlog could grow until the log's index for
+     * it took almost all memory. The other members' messages would then all have to be read from disk.
      */
     long keepBytes(long grantedBytes) {
         return grantedBytes == 0 ? 0 : Math.max(grantedBytes, pager.count());
@@ -165,7 +166,9 @@ final class BucketPaging {
         pager.pageOut(entry);
     }
 
-    /** Rebuilds the lines without reading a message. */
+    /**
+     * Rebuilds the lines from the log's index when the queue starts. All messages begin as paged out, so none is read.
+     */
     void recover(LogListener.Recovered found) {
         found.ready().forEach(pager::recover);
         found.buckets()

@@ -9,8 +9,8 @@ final class BucketRanks {
     private final ElasticMember pool;
 
     /**
-     * Added to a position to get a rank. It grows whenever a bucket is ranked {@linkplain #last last}, so that later
-     * messages rank behind that bucket.
+     * Added to a position to get a rank. It grows whenever a bucket is {@linkplain #last moved to the back}, so that
+     * messages which are published later do not get ahead of that bucket.
      */
     private long offset;
 

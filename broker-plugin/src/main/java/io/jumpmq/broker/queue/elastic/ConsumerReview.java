@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Finds the members of an elastic queue whose consumers limit its throughput, by comparing periodic samples. */
+/**
+ * Finds the members of an elastic queue whose consumers limit its throughput, because they share a member id or wait to
+ * acknowledge in batches. It compares periodic samples, and produces warnings for operators.
+ */
 public final class ConsumerReview {
     /**
      * A condition must hold in this many samples in a row, so that a rolling restart or a short pause causes no
@@ -20,7 +23,7 @@ public final class ConsumerReview {
     private static final int SAMPLES = 5;
 
     /**
-     * A consumer that settles all its deliveries more often than this between two samples is not waiting to fill a
+     * A consumer that settles all its deliveries more than this many times between two samples is not waiting to fill a
      * batch.
      */
     private static final int MAX_ROUNDS = 4;
@@ -97,8 +100,9 @@ public final class ConsumerReview {
     }
 
     /**
-     * Whether a consumer seems to wait for more messages before it acknowledges a batch. It has capacity, and since the
-     * last sample it has settled either nothing, or all its deliveries a few times, as after a timeout.
+     * Whether a consumer seems to wait for more messages before it acknowledges a batch. That is so if it holds
+     * deliveries and could take more, and since the last sample has settled either nothing or only a few whole batches,
+     * as it would after a timeout of its own.
      */
     private boolean mayAwaitBatch(QueueConsumer consumer) {
         int held = consumer.unacknowledged();

@@ -41,7 +41,10 @@ final class Diagnosis {
     private final LagMeter.Round round;
     private final List<MemberLag> lagging;
 
-    /** The lagging members that have a hot key, with its bucket. */
+    /**
+     * The lagging members whose lag is caused by one overloaded bucket, each with that bucket. This class calls that
+     * cause a <i>hot key</i>.
+     */
     private final Map<MemberLag, BucketLine> hot = new HashMap<>();
 
     private Diagnosis(LagMeter.Round round) {
@@ -91,8 +94,8 @@ final class Diagnosis {
     }
 
     /**
-     * Whether the lag is widespread: buckets without an active owner lag, or most members lag for more reasons than one
-     * hot key.
+     * Whether the lag is widespread: either the buckets that have no owner with a consumer lag, or most members lag for
+     * a reason other than a single hot key.
      */
     private boolean lagsWidely() {
         long count = lagging.stream()
@@ -102,8 +105,9 @@ final class Diagnosis {
     }
 
     /**
-     * Whether hot keys occupy some members, most of the others are behind too, and there are busy buckets for a further
-     * consumer. The estimate from average message rates would ask for that consumer only much later.
+     * Whether another consumer is needed because some members are fully occupied by hot keys and most of the others are
+     * behind too. There must also be enough buckets with messages to give that consumer work. The estimate from average
+     * message rates would ask for it only much later.
      */
     private boolean hotKeysLeaveTooFewMembers() {
         int members = round.members().size();
@@ -137,9 +141,9 @@ final class Diagnosis {
     }
 
     /**
-     * Whether the bucket needs at least half of its member's capacity, and a third of that member's demand. For a slow
-     * member it must need a typical member's whole capacity, or half of that and over ten times the demand of the other
-     * buckets.
+     * Whether the bucket brings its member too much work. It must take at least half of the member's capacity, and make
+     * up a third of the member's work. If the member is slow, the bucket must take a typical member's whole capacity,
+     * or else half of that capacity and over ten times as much as the member's other buckets.
      */
     private boolean bringsTooMuch(BucketLine line, MemberLag lag) {
         double demand = demandOf(line);

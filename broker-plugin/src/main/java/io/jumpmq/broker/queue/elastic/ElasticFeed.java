@@ -190,7 +190,10 @@ public final class ElasticFeed implements Feed {
         return head != null && head.expiresAtMillis() <= nowMillis;
     }
 
-    /** Delivers to all members, because removing any message may expose another that its member can take. */
+    /**
+     * Tries to deliver to all members, because after a message was removed, the next one in its bucket may be
+     * deliverable.
+     */
     @Override
     public void followUp(Deliveries deliveries, long nowMillis) {
         deliver(deliveries, nowMillis);
@@ -254,7 +257,7 @@ public final class ElasticFeed implements Feed {
         return loads.isInFlight();
     }
 
-    // Holders.
+    // Tracking the holder of each bucket.
 
     @Override
     public void held(QueueEntry entry, @Nullable QueueConsumer consumer) {
@@ -265,8 +268,9 @@ public final class ElasticFeed implements Feed {
     }
 
     /**
-     * See {@link BucketLine#hold}. It also updates the {@link AssignmentHeaders}, because after a failover the delivery
-     * may belong to another consumer than the bucket's last one.
+     * Counts an unsettled delivery of a bucket; see {@link BucketLine#hold}. It also tells the {@link
+     * AssignmentHeaders}, because a delivery that is claimed after a failover may belong to a different consumer than
+     * the bucket's previous delivery.
      */
     private boolean hold(BucketLine line, @Nullable QueueConsumer consumer, long position) {
         if (members.headers != null) {
@@ -339,7 +343,7 @@ public final class ElasticFeed implements Feed {
         return hold != null && hold.position == delivery.position() ? holds.remove(delivery.attempt()) : null;
     }
 
-    // The assignment table.
+    // Saving and restoring the table of the buckets' owners.
 
     @Override
     public void restoreTable(byte[] table) {

@@ -23,8 +23,8 @@ public final class ElasticMembers implements Dispatcher {
             Comparator.comparingInt(QueueConsumer::priority).reversed();
 
     /**
-     * The member that is least behind is cached. It is searched for again after this many uses, plus one for each
-     * member.
+     * {@link #commonLag} caches the member that is least behind. It searches again after this many calls, plus one call
+     * for each member.
      */
     private static final int LEAST_BEHIND_REUSES = 16;
 
@@ -32,8 +32,8 @@ public final class ElasticMembers implements Dispatcher {
     private static final int FADE_DELIVERIES = 1_024;
 
     /**
-     * For a bucket without an owner, at most this many consumers are compared for one delivery. The next delivery
-     * continues with the others.
+     * When a bucket has no owner, its message goes to the least busy of at most this many consumers. The next delivery
+     * compares the consumers that follow them in the rotation.
      */
     private static final int MAX_COMPARED = 64;
 
@@ -52,7 +52,7 @@ public final class ElasticMembers implements Dispatcher {
     /** The members that have a consumer or are in their grace period, the oldest first. Any thread may read it. */
     private volatile List<ElasticMember> present = List.of();
 
-    /** The present members that have a consumer and own buckets. */
+    /** The members that have a consumer and own buckets. */
     private List<ElasticMember> working = List.of();
 
     private @Nullable ElasticMember leastBehind;
@@ -170,7 +170,10 @@ public final class ElasticMembers implements Dispatcher {
         return consumer;
     }
 
-    /** The consumer that is next for the lines of a member or of the pool; null if none has capacity. */
+    /**
+     * The consumer that gets the next message of this member's buckets, or of the buckets without an owner if the
+     * member is {@link Buckets#pool}. Null if none has capacity.
+     */
     @Nullable QueueConsumer withCapacity(ElasticMember owner) {
         if (owner != buckets.pool) {
             return owner.active != null && hasCapacity(owner.active) ? owner.active : null;

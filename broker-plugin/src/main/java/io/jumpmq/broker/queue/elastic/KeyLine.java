@@ -8,7 +8,7 @@ final class KeyLine extends MessageLine {
     final long hash;
     boolean isParked;
 
-    // The head position and the count under which ParkedKeys has indexed this line.
+    // This line's first position and message count when ParkedKeys last indexed it.
     long indexedHead = PositionLine.NONE;
     int indexedCount;
 

@@ -41,7 +41,7 @@ public final class KeyLookup {
 
     /**
      * Counts the ready messages of the keys with these hashes. The log's index has no keys, so a paged-out message
-     * counts only if the queue has already found that it belongs to a parked key.
+     * counts only if the queue has already read its key and moved it to a {@link KeyLine}.
      */
     public Map<Long, Integer> countReady(List<Long> hashes) {
         Map<Long, Integer> counts = new HashMap<>();

@@ -28,19 +28,28 @@ public final class KeySpread {
 
     private static final double HOT_SHARE = 0.01;
 
-    /** Enough samples to find a key with {@link #HOT_SHARE}. With more, a new hot key would take longer to appear. */
+    /**
+     * The size of the key sample. It is large enough to find a key with {@link #HOT_SHARE} of the messages. With a
+     * larger sample, a new hot key would take longer to appear.
+     */
     private static final int HOT_KEY_SAMPLES = 4_096;
 
     /**
-     * A bucket's share counts as changed if it differs by this fraction of itself, plus {@link #HOT_SHARE} and three
-     * standard errors.
+     * A bucket's share of the messages counts as changed if it differs from the earlier share by this fraction of that
+     * share, plus a margin for noise ({@link #HOT_SHARE} and three standard errors).
      */
     private static final double CHANGE = 0.25;
 
-    /** The sample of keys. It records each key's bucket in place of its hash. */
+    /**
+     * A sample of the published keys, from which the hot keys are found. Where {@link HotKeys} expects a key's hash,
+     * this class passes the key's bucket.
+     */
     private HotKeys sample = new HotKeys(HOT_KEY_SAMPLES);
 
-    /** The buckets' shares soon after the sample began; null until they are known. */
+    /**
+     * Each bucket's share of the messages, as first measured after the current {@link #sample} began; null until the
+     * first measurement.
+     */
     private @Nullable Traffic sampledTraffic;
 
     private final int buckets;
@@ -131,7 +140,7 @@ public final class KeySpread {
         return withoutKey;
     }
 
-    /** See {@code ElasticFigures.crowdedBucket}. */
+    /** The bucket that received nearly all recent messages; -1 if there is none. */
     public int crowdedBucket() {
         return crowdedBucket;
     }

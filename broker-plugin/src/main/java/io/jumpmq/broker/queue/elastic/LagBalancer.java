@@ -12,9 +12,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the buckets that {@code x-balance=auto} moves after one {@link LagMeter} measurement (a <i>round</i>). Lag
- * decides whether a member gives or takes buckets, and its <i>level</i> decides how many. The level is its utilisation:
- * the work that arrives in its buckets, divided by its capacity.
+ * Chooses the buckets that {@code x-balance=auto} moves between members after one {@link LagMeter} measurement (a
+ * <i>round</i>). A member's lag decides whether it gives buckets away or takes them, and its <i>level</i> decides how
+ * many. The level is its utilisation: the work that arrives in its buckets, divided by its capacity.
  *
  * <ol>
  * <li>A stalled member, which has long acknowledged nothing, gives all its buckets to members that are not stalled.
@@ -22,13 +22,14 @@ import org.jspecify.annotations.Nullable;
  *     target level. If it is already near that level, its lag is taken to be chance, and it gives nothing.
  * <li>If a member's {@linkplain #HEAVY heavy} buckets alone overload it, one of them goes to a member that can handle
  *     it better. That member then gives away other buckets.
- * <li>A member that has kept up for a while takes its original buckets back from members that are busier and no faster.
+ * <li>A member that has kept up for a while takes back its <i>original</i> buckets, which it would own without these
+ *     moves, from members that are busier and no faster.
  * </ol>
  *
  * <p>Reasons: {@code docs/decisions/0019-balancing.md}.
  */
 final class LagBalancer {
-    // The target level is the mean level, within these bounds.
+    // The target level, which overloaded members are brought down to, is the members' mean level within these bounds.
     private static final double MIN_TARGET = 0.8;
     private static final double MAX_TARGET = 0.95;
 
@@ -36,14 +37,14 @@ final class LagBalancer {
     private static final double MARGIN = 0.05;
 
     /**
-     * A member takes its original buckets back until its load reaches this fraction of their current owner's load, both
-     * relative to their weights.
+     * A member stops taking its original buckets back when its load would reach this fraction of the load of their
+     * current owner. Each load is first divided by that member's weight.
      */
     private static final double RECLAIMED_LOAD = 0.85;
 
     /**
-     * A member that keeps up accepts this rise of its level in one round, even if it is at the target level. A consumer
-     * with a thread pool always seems fully used, so its spare capacity shows only when it gets more work.
+     * One measurement counts as clearly larger than another if it is larger by this factor. A smaller difference may be
+     * noise.
      */
     private static final double PROBE = 0.05;
 
@@ -51,12 +52,15 @@ final class LagBalancer {
     private static final double HEAVY = 0.1;
 
     /**
-     * A bucket's backlog raises its estimated work to at most this share of a typical member's capacity, so that an
-     * idle member can still take the bucket.
+     * When a bucket's backlog is added to its estimated work, the result is capped at this share of a typical member's
+     * capacity. So an idle member can still take a bucket with a long backlog.
      */
     private static final double MAX_BACKLOG_DEMAND = 0.7;
 
-    /** The least ratio between two measurements that is not taken for noise. */
+    /**
+     * One measurement counts as clearly larger than another if it is larger by this factor. A smaller difference may be
+     * noise.
+     */
     private static final double CLEARLY = 1.25;
 
     // The time in which a backlog should be cleared, as a multiple of the tolerated lag (one second, or more if
@@ -173,9 +177,9 @@ final class LagBalancer {
     }
 
     /**
-     * The level down to which a member gives buckets away. The capacity of a member that has just become slow is
-     * overestimated, so it gives more, down to the mean level. The exception is a member with a message that hangs in
-     * one of its threads, because it only seems slow.
+     * The level down to which a member gives buckets away. A member that has just become slow gives more, down to the
+     * mean level, because its capacity is still overestimated. That does not apply if one message hangs in one of the
+     * member's threads, since such a member only seems slow.
      */
     private double targetOf(Plan giver) {
         return giver.lag.member.isSlow && !giver.lag.hasPassedDelivery ? Math.min(target, meanLevel) : target;
@@ -268,9 +272,11 @@ final class LagBalancer {
     }
 
     /**
-     * Chooses the member that should take a bucket: one with enough capacity, and the lowest level afterwards. Returns
-     * null unless that level is below the giver's. If only one of the giver's buckets is behind, it may just be limited
-     * to one message per network round trip, which no move cures. Then no member is loaded beyond the target level.
+     * Chooses the member that should take a bucket: the one with the lowest level afterwards, among those with enough
+     * capacity. Returns null unless that level would be below the level of the member that gives the bucket.
+     *
+     * <p>If only one of the giving member's buckets is behind, that bucket may just be limited to one message per
+     * network round trip, which no move cures. In that case no member is loaded beyond the target level.
      */
     private @Nullable Plan takerOf(double demand, Plan giver) {
         double limit = giver.levelWith(-demand / 2);
@@ -308,8 +314,9 @@ final class LagBalancer {
     }
 
     /**
-     * Whether a bucket may return to its original member. The speed of a member without recent messages is unknown, so
-     * it is not taken to be slower, and gets a few buckets as a test.
+     * Whether a bucket may return to its original member ({@code home}). If that member has had no messages recently,
+     * its speed is unknown. It is then assumed to be no slower than the current owner, and gets a few buckets as a
+     * test.
      */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         Pace own = home.lag.member.pace;

@@ -36,8 +36,8 @@ final class LagMeter {
     private static final double SHORTEST_LATENCY_WINDOW_MILLIS = 300_000;
 
     /**
-     * A member is slow if it needs this many times as long for a message as the typical member, beyond the clock's
-     * error.
+     * A member is slow if it needs this many times as long for a message as the typical member, after allowing for the
+     * clock's limited resolution.
      */
     private static final double SLOW = 1.5;
 
@@ -68,8 +68,8 @@ final class LagMeter {
     private double capacity;
 
     /**
-     * The total weight of the rounds so far in the buckets' moving averages. It starts at 0 and approaches 1; dividing
-     * by it keeps the first averages from being too low.
+     * Corrects the moving averages of the buckets' arrival rates, which would be too low at first because they start at
+     * 0. It is the total weight of the rounds so far, which approaches 1, and each round's weight is divided by it.
      */
     private double rateWeights;
 
@@ -128,7 +128,8 @@ final class LagMeter {
         MemberLag unowned = new MemberLag(buckets.pool);
         buckets.forEach(line -> line.demand.isStuck = isStuck(line));
         unacked.entries().forEach(entry -> examine(entry, lags, nowMillis));
-        // The messages that the first round finds may have been recovered, so they do not count as arrivals.
+        // The messages that the first round finds may have been recovered from the log, so they do not count as
+        // arrivals.
         int bucketsWithWork = examineLines(lags, unowned, millis, isFirst ? 0 : rateWeight(millis));
         hadWork = bucketsWithWork > 0;
 

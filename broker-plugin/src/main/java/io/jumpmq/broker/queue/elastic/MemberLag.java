@@ -11,10 +11,13 @@ import org.jspecify.annotations.Nullable;
 final class MemberLag {
     final ElasticMember member;
 
-    /** The buckets that it owns, except those whose messages wait for a reason that another owner would not fix. */
+    /**
+     * The buckets that it owns, except those that moving to another member would not help; see {@link
+     * BucketDemand#isStuck}.
+     */
     final List<BucketLine> lines = new ArrayList<>();
 
-    /** The age of the oldest message that waits for it, in the queue or in its prefetch. */
+    /** The age of the oldest message that waits for it, in the queue or in its consumer's prefetch buffer. */
     long millis;
 
     /** The work that it can do per second, or a typical member's capacity while its own is unknown. */
@@ -37,7 +40,10 @@ final class MemberLag {
      */
     boolean isAwaited;
 
-    /** Whether it holds a delivery although it has acknowledged a later one. */
+    /**
+     * Whether it has acknowledged a delivery while it still holds an earlier one, which suggests that the earlier one
+     * hangs in one of its threads.
+     */
     boolean hasPassedDelivery;
 
     /** The position and the bucket of its oldest message. */

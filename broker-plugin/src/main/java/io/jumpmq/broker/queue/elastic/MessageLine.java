@@ -16,7 +16,10 @@ sealed class MessageLine permits KeyLine {
     /** The message inserted last. Loads and requeues insert in ascending order, so the next search starts here. */
     private @Nullable BucketEntry inserted;
 
-    /** Messages up to this position may have been delivered before. */
+    /**
+     * Messages up to this position may have been delivered before, so they are marked as redelivered when they are
+     * loaded.
+     */
     long seen = -1;
 
     /** The position of a message that cannot be read, and at which deliveries from this line stop. */

@@ -20,10 +20,13 @@ final class Pace {
 
     private long acknowledgedMillis = Long.MIN_VALUE;
 
-    /** The latest time of delivery among the acknowledged messages. */
+    /** When the most recently delivered of the acknowledged messages was delivered. */
     private long reachedMillis = Long.MIN_VALUE;
 
-    /** The time that the latest batch of acknowledgements took. */
+    /**
+     * The processing time of the latest batch, which is the group of messages that were acknowledged in the same
+     * millisecond.
+     */
     private long batchMillis;
 
     // The sums for the current round.
@@ -67,8 +70,8 @@ final class Pace {
     }
 
     /**
-     * Whether the member has acknowledged a message that was delivered after this time. If so, a delivery of this time
-     * is being processed, and is not waiting in the prefetch buffer.
+     * Whether the member has acknowledged a message that was delivered after this time. If so, an unsettled delivery
+     * from this time has already left the prefetch buffer, and is being processed.
      */
     boolean hasPassed(long deliveredMillis) {
         return deliveredMillis < reachedMillis;
@@ -98,7 +101,7 @@ final class Pace {
 
     /**
      * Records that the member has long acknowledged nothing. The deliveries that it holds now will not count towards
-     * its latency; otherwise it would seem too slow to get its buckets back after it recovers.
+     * its latency. Otherwise it would still seem slow after it has recovered, and would not get its buckets back.
      */
     void stalled(long nowMillis) {
         stalledMillis = nowMillis;

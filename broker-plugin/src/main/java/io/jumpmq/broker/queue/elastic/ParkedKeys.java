@@ -35,7 +35,11 @@ final class ParkedKeys {
     private int messages;
     private int blockedBuckets;
 
-    /** @param mover adds a message that has left the shared line to a key's line */
+    /**
+     * Creates an index without parked keys.
+     *
+     * @param mover adds a message to its key's line, after it was removed from the bucket's shared line
+     */
     ParkedKeys(MessageKeys keys, BiConsumer<KeyLine, BucketEntry> mover) {
         this.keys = keys;
         this.mover = mover;

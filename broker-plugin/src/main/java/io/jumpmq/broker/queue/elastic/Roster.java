@@ -27,7 +27,10 @@ public final class Roster {
     private static final long NOW = Long.MIN_VALUE;
     private static final long SAVE_INTERVAL_MILLIS = 1_000;
 
-    /** Shared by all queues that have the default number of buckets and have not had a member. */
+    /**
+     * The empty assignment. All queues that have the default number of buckets and have never had a member share it, to
+     * save memory.
+     */
     private static final Assignment UNASSIGNED = Assignment.empty(ElasticSettings.DEFAULT.buckets());
 
     private final Consumer<byte[]> tables;
@@ -42,13 +45,16 @@ public final class Roster {
     private ElasticSettings settings;
     private Assignment assignment;
 
-    /** The {@linkplain Weights scale} of the assignment's weights. */
+    /** The factor by which the members' weights are multiplied in the assignment; see {@link Weights}. */
     private int scale;
 
-    /** The measured traffic by which the next review rebalances the buckets; null if there is none. */
+    /**
+     * With {@code x-balance=load}: each bucket's measured share of the messages, by which the next {@link #review}
+     * rebalances the buckets; null if no rebalance is due.
+     */
     private @Nullable Traffic unbalanced;
 
-    /** The new owners by bucket, which the next review applies. */
+    /** The bucket moves that the next {@link #review} applies: the new owner's id by bucket. */
     private Map<Integer, String> moves = Map.of();
 
     private Set<String> stalled = Set.of();
@@ -57,7 +63,12 @@ public final class Roster {
     private long saveAtMillis = NEVER;
     private long savedAtMillis = NOW;
 
-    /** @param tables receives the encoded assignment after a change, at most once a second */
+    /**
+     * Creates a roster without members.
+     *
+     * @param tables receives the encoded assignment after a change, at most once a second, so that it can be saved for
+     *     the next leader
+     */
     public Roster(ElasticSettings settings, Consumer<byte[]> tables, Consumer<QueueEvent> events) {
         this.settings = settings;
         this.tables = tables;
@@ -76,8 +87,8 @@ public final class Roster {
     }
 
     /**
-     * Restores an earlier leader's assignment table. Its members keep their buckets if they connect before the first
-     * review.
+     * Restores the assignment that an earlier leader has saved. Members keep their buckets if they connect before the
+     * first {@link #review}.
      */
     public void restore(byte[] table) {
         try {
@@ -152,7 +163,7 @@ public final class Roster {
         return isDue;
     }
 
-    /** Saves the table at once if it has changed. */
+    /** Saves the assignment at once if it has changed. */
     public void save() {
         if (saveAtMillis != NEVER) {
             saveAtMillis = NEVER;

@@ -204,8 +204,9 @@ public final class DeadLetter {
     }
 
     /**
-     * Merges earlier deaths as RabbitMQ does. Of several entries with the same queue and reason, only the first is
-     * kept. If it has no count, it gets the number of those entries. Only clients write such entries.
+     * Merges duplicate entries of {@code x-death} as RabbitMQ does. Of several entries with the same queue and reason,
+     * only the first is kept. If it has no {@code count} field, its count becomes the number of those entries. Such
+     * duplicates occur only if a client has written the header.
      */
     private static List<Object> folded(List<FieldTable.Item> former) {
         Map<List<@Nullable String>, Integer> times = new HashMap<>();
@@ -220,7 +221,7 @@ public final class DeadLetter {
                 deaths.add(item);
                 continue;
             }
-            // Null means that an earlier entry of this kind already stands for this one.
+            // Null if an entry with the same queue and reason was already kept.
             Integer count = times.remove(kind(death));
             if (count != null) {
                 deaths.add(death.get(COUNT) == null ? death.with(Map.of(COUNT, count.longValue())) : death);

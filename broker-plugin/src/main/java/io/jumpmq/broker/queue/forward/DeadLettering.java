@@ -16,12 +16,13 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Publishes a queue's dead messages to its dead-letter exchange, as far as the target queues grant credit. The other
- * dead messages wait in a {@link PagedSequence}, on disk if memory is short, and are sent in the order in which they
- * were published.
+ * Publishes a queue's dead messages to its dead-letter exchange, as fast as the target queues' flow control (their
+ * credit) allows. The other dead messages wait in a {@link PagedSequence}, on disk if memory is short, and are sent in
+ * the order in which they were published.
  *
- * <p>With the strategy {@code at-least-once}, a message stays in the queue's counts until its dead letter is safe.
- * Otherwise it leaves the counts when it is sent, and is counted again if it has to wait for a retry.
+ * <p>With the strategy {@code at-least-once}, the queue counts a dead message among its messages until the dead letter
+ * is safe. Otherwise it stops counting the message when the dead letter is sent, and counts it again if it has to wait
+ * for a retry.
  */
 public final class DeadLettering {
     /** The most dead letters in flight under {@code at-least-once}, which is the same as in RabbitMQ. */
@@ -38,7 +39,8 @@ public final class DeadLettering {
     private final Consumer<QueueEntry> onDeath;
 
     /**
-     * The totals of the dead letters that wait for credit, and of those in flight that are still in the queue's counts.
+     * The number and size of the dead letters that wait to be sent, and of those in flight that the queue still counts
+     * as its messages.
      */
     private final Sum total;
 
@@ -105,8 +107,8 @@ public final class DeadLettering {
     }
 
     /**
-     * Dead-letters a message that the full queue has refused. The log always marks it as dead, because it lies among
-     * ready messages there and would otherwise be delivered.
+     * Dead-letters a message that the full queue has refused. The log always marks it as dead. Otherwise it could not
+     * be told from the ready messages around it in the log, and would be delivered.
      */
     public void refused(QueueEntry entry) {
         if (hasExchange) {

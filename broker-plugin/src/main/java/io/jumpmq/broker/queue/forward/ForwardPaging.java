@@ -14,8 +14,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Tracks the messages in {@link Forwarding} that are included in their queue's counts, and pages out those that have no
- * copy in flight.
+ * Manages the memory of the dead letters and delayed messages that {@link Forwarding} is sending, as far as their
+ * source queue still counts them among its messages. It pages out those that wait for a retry and have no copy in
+ * flight.
  */
 public final class ForwardPaging {
     public static final int TICKET = -2;

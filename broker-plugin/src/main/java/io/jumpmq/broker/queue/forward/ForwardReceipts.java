@@ -19,7 +19,7 @@ public final class ForwardReceipts {
 
     private ForwardReceipts() {}
 
-    /** Returns an entry's header with these targets added to those that are done. */
+    /** Returns an entry's message header, with these targets added to the list of those that have confirmed it. */
     static MessageHeader with(QueueEntry entry, List<Target> done) {
         StringBuilder value = new StringBuilder(read(entry));
         done.forEach(target -> value.append(' ').append(target.id()));
@@ -27,8 +27,8 @@ public final class ForwardReceipts {
     }
 
     /**
-     * Removes the targets that are done from an entry's route, which may leave none, and removes the header from the
-     * message.
+     * Removes the targets that have already confirmed an entry from its route, which may leave none. It also removes
+     * the header that lists them from the message to be sent.
      */
     static Route remaining(QueueEntry entry, Route route) {
         if (!entry.annotated()) {
@@ -43,7 +43,10 @@ public final class ForwardReceipts {
                         .toList());
     }
 
-    /** The header's value; only the position if no target is done. */
+    /**
+     * The value of the entry's header, if it can be trusted; otherwise a value with only the position, which lists no
+     * target.
+     */
     private static String read(QueueEntry entry) {
         String none = entry.position() + ":";
         String value = String.valueOf(entry.message().header().header(HEADER));

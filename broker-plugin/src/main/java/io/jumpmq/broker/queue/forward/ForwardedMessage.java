@@ -67,7 +67,10 @@ final class ForwardedMessage {
         }
     }
 
-    /** Replaces a target that has left the route with those that are new in it, and returns these. */
+    /**
+     * Updates the targets after the message was routed again: removes {@code former}, and adds the targets of the new
+     * route that the message did not have yet. Returns the added ones.
+     */
     List<ForwardOutput.Target> reroute(ForwardOutput.Target former, List<ForwardOutput.Target> route) {
         Set<ForwardOutput.Target> all = new LinkedHashSet<>(targets);
         all.remove(former);

@@ -71,7 +71,7 @@ public final class Forwarding {
     /** The destinations that have a backlog and are not paused. They take turns. */
     private final Set<Destination> retrying = new LinkedHashSet<>();
 
-    /** Consecutive messages with the same route share this list. */
+    /** The targets of the last message. Consecutive messages with the same route share this list, to save memory. */
     private List<Target> lastTargets = List.of();
 
     private long nextNumber;
@@ -106,7 +106,10 @@ public final class Forwarding {
     }
 
     /**
-     * Forwards a message. If it is not yet included in its queue's counts, it is added to them only if it has to wait.
+     * Forwards a message.
+     *
+     * @param isCounted whether the source queue still counts it among its messages. If not, it is counted again only if
+     *     it has to wait
      */
     public void send(QueueEntry entry, boolean isCounted) {
         Route route = ForwardReceipts.remaining(entry, output.route(entry));
@@ -189,7 +192,10 @@ public final class Forwarding {
         }
     }
 
-    /** Ends the pauses that are over at this time, and sends from the backlogs as far as credit and windows allow. */
+    /**
+     * Ends the pauses that are over at this time, and resends waiting messages as far as each target's credit and its
+     * limit on retries in flight allow.
+     */
     public void retry(long nowMillis) {
         while (retryAtMillis() <= nowMillis) {
             paused.element().isPaused = false;
@@ -231,7 +237,7 @@ public final class Forwarding {
         update(message);
     }
 
-    /** Removes all counted messages; see {@code Backlog.clear}. */
+    /** Removes all messages that the source queue still counts, as for a purge; see {@code Backlog.clear}. */
     public void clear(Consumer<QueueEntry> held) {
         paging.clear(held);
         paused.clear();

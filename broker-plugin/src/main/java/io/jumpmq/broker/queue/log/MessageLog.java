@@ -19,7 +19,10 @@ public interface MessageLog {
      */
     boolean append(QueueEntry entry, boolean persistent);
 
-    /** Stops referring to the entries that were appended, so that they may release their bodies. */
+    /**
+     * Makes the log drop its references to the appended {@link QueueEntry} objects, by writing any whose write it has
+     * delayed. Call it before an entry's body is dropped from memory.
+     */
     default void detachEntries() {}
 
     /** Deletes an entry that was acknowledged, purged, dropped or safely dead-lettered. */
@@ -56,18 +59,19 @@ public interface MessageLog {
     void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket);
 
     /**
-     * Loads the entries at the first of these positions, as many as fit into {@code maxBytes} but at least one.
+     * Loads the entries at these positions, in the given order until {@code maxBytes} is reached, but at least one.
      * Positions without an entry are skipped. {@code LogListener.loaded} receives the entries in ascending order; an
      * unreadable entry does not prevent the others from loading.
      *
      * @param positions distinct, the most urgent first. The caller must not change the array afterwards
-     * @param ticket given back with the entries
+     * @param ticket an id for this request, which is returned with the entries
      */
     void load(long[] positions, int maxBytes, int ticket);
 
     /**
-     * Replaces an elastic queue's assignment table, which comes back as {@code LogListener.Recovered.table}. Nothing
-     * waits for it, and a crash may bring back an earlier table or none.
+     * Stores an elastic queue's table of bucket owners in place of the previous one. Recovery returns it as {@code
+     * LogListener.Recovered.table}. Nothing waits for the write, so after a crash there may be an earlier table or
+     * none.
      *
      * @param table the log does not interpret it. The caller must not change the array afterwards
      */

@@ -23,7 +23,7 @@ public final class PendingConfirm {
         return position;
     }
 
-    /** See {@code Publication.unconfirmed}. */
+    /** How many confirms the publisher was waiting for at this publish; see {@code Publication.unconfirmed}. */
     int unconfirmed() {
         return ticket == null ? 0 : ticket.unconfirmed();
     }

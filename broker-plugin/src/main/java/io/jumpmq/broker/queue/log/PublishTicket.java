@@ -16,12 +16,12 @@ public interface PublishTicket {
     /** The queue stopped leading before the message was safe. Its successor may or may not have it. */
     void abandoned();
 
-    /** See {@code Publication.unconfirmed}. */
+    /** How many confirms the publisher was waiting for at this publish; see {@code Publication.unconfirmed}. */
     default int unconfirmed() {
         return 0;
     }
 
-    /** See {@code Publication.retriesRefusal}. */
+    /** Whether the sender keeps a refused message and sends it again; see {@code Publication.retriesRefusal}. */
     default boolean retriesRefusal() {
         return false;
     }

@@ -109,7 +109,7 @@ public class QueueEntry {
         return message.hasBody();
     }
 
-    /** Releases the body. The log must have the message. */
+    /** Drops the body from memory. The log must have the message. */
     public void releaseBody() {
         message = message.withoutBody();
     }
@@ -248,7 +248,8 @@ public class QueueEntry {
     }
 
     /**
-     * The pending publisher confirm, if an acknowledgement of the message may trigger it before the message is durable.
+     * Its pending publisher confirm. It is set only if a consumer's acknowledgement may cause the confirm to be sent
+     * before the message is durable.
      */
     public @Nullable PendingConfirm confirm() {
         return confirm;

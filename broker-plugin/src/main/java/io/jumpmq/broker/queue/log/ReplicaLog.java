@@ -26,7 +26,10 @@ public interface ReplicaLog extends MessageLog {
     /** Sets the delivery count and the death of a message, if the position holds one. */
     void setState(long position, int deliveryCount, @Nullable DeathReason death);
 
-    /** Records the replica's {@code Progress}. It reaches the disk only after all earlier calls have. */
+    /**
+     * Records how far this replica has caught up with its leader; see {@code Progress}. The record reaches the disk
+     * only after the writes of all earlier calls.
+     */
     void saveProgress(long epoch, long step);
 
     void inventory(Receiver<Inventory> receiver);

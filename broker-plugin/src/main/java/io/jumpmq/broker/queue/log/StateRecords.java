@@ -34,7 +34,7 @@ public final class StateRecords {
     /** The slot number of each record in the log, by position. */
     private final Map<Long, Byte> records = new TreeMap<>();
 
-    /** The last value of each slot, by its number. */
+    /** The last value of each {@link StateSlot}, by the slot's number. */
     private final Map<Byte, byte[]> values = new HashMap<>(0);
 
     private final ArrayDeque<Replaced> replaced = new ArrayDeque<>(0);

@@ -27,8 +27,8 @@ public final class WriteBehind {
     static final long DISK_SAMPLE_NANOS = MILLISECONDS.toNanos(250);
 
     /**
-     * A publisher's writes may be delayed by this much for each of its unconfirmed messages. By Little's law it can
-     * then still send 40,000 messages a second.
+     * A publisher's writes may be delayed by this much for each of its unconfirmed messages. Even if it waits for
+     * confirms whenever it has that many outstanding, it can then send 40,000 messages a second (Little's law).
      */
     private static final long NANOS_PER_UNCONFIRMED = MICROSECONDS.toNanos(25);
 
@@ -72,15 +72,18 @@ public final class WriteBehind {
     }
 
     /**
-     * Delaying writes is worthwhile only if consumers acknowledge within this time on average. It depends on how many
-     * unconfirmed messages the publisher has.
+     * The longest average time from publish to acknowledgement for which delaying a write is worthwhile. It is longer
+     * if the publisher allows many unconfirmed messages, since late confirms then slow it down less.
      */
     long patienceNanos(int unconfirmed, int bytes) {
         long each = Math.max(NANOS_PER_UNCONFIRMED, bytes * NANOS_PER_UNCONFIRMED_BYTE);
         return Math.min(maxHoldNanos(bytes) / 2, 2 * diskNanos + unconfirmed * each);
     }
 
-    /** The longest time for which a message of this size is held back. After that, its consumers count as stalled. */
+    /**
+     * The longest time for which the write of a message of this size is delayed. If the message is still in its queue
+     * after that, the queue's consumers count as stalled.
+     */
     static long maxHoldNanos(int bytes) {
         return bytes < LARGE_BYTES ? MAX_HOLD_NANOS : MAX_LARGE_HOLD_NANOS;
     }
@@ -100,7 +103,7 @@ public final class WriteBehind {
         heldBytes -= bytes;
     }
 
-    /** Notes that a timed write to the disk has started. */
+    /** Notes that a write has started whose duration is measured, to estimate the disk's speed. */
     void writing(long now) {
         writtenAt = now;
     }

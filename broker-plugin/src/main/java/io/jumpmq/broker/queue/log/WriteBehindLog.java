@@ -25,8 +25,8 @@ public final class WriteBehindLog implements MessageLog {
     private final WriteBehind shared;
 
     /**
-     * The held messages by position. They all follow the messages in the log. The first is unconsumed, but later ones
-     * may have been consumed.
+     * The messages whose writes are delayed, by position. They are all newer than the messages in the wrapped log. The
+     * first has not been consumed yet, but later ones may have been.
      */
     private final ArrayDeque<Held> held = new ArrayDeque<>(0);
 
@@ -36,7 +36,7 @@ public final class WriteBehindLog implements MessageLog {
     /** The moving average of the time from a message's publication to its removal. */
     private long stayNanos = NONE;
 
-    /** Consumers count as stalled if the message that is being timed stays in the queue this long. */
+    /** Consumers count as stalled if the sampled message (see {@link Probe}) stays in the queue this long. */
     private long stallNanos;
 
     private boolean isWatched;

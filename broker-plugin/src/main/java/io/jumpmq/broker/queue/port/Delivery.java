@@ -31,8 +31,9 @@ public record Delivery(Message message, long position, int attempt, int acquired
     }
 
     /**
-     * Its {@code x-delivery-count}. With delayed retry only failures count, and a message that has come back without
-     * any has no count, as in RabbitMQ 4.3.
+     * The value of its {@code x-delivery-count} header: how often the message was requeued. With delayed retry only
+     * failed deliveries count, as in RabbitMQ 4.3, and the result is null if the message was requeued but has never
+     * failed.
      */
     public @Nullable Long reportedCount(RetrySettings retry) {
         if (!retry.isEnabled()) {
@@ -47,8 +48,8 @@ public record Delivery(Message message, long position, int attempt, int acquired
     }
 
     /**
-     * The copy that a channel keeps until the delivery is settled. Only the queue decides how long the body stays in
-     * memory.
+     * A copy without the body, which a channel keeps until the delivery is settled. So the channel does not keep the
+     * body in memory after the queue has dropped it.
      */
     public Delivery withoutBody() {
         return message.hasReleasableBody() ? with(message.withoutBody()) : this;

@@ -48,15 +48,17 @@ public interface KeyOperations {
         SEARCH_LIMIT,
         /** A message that may be the key's first cannot be read. */
         UNREADABLE,
-        /** Skip: the key's first message is no longer the expected one. */
+        /** For {@link Action#SKIP}: the key's first message is no longer at the expected position. */
         OTHER_POSITION,
-        /** Retry: the key waits for no retry. Resume: it is not paused. */
+        /**
+         * For {@link Action#RETRY}: the key is not waiting for a retry. For {@link Action#RESUME}: it is not paused.
+         */
         NOT_PARKED,
-        /** Retry: an operator has paused the key. */
+        /** For {@link Action#RETRY}: an operator has paused the key. */
         PAUSED,
-        /** Pause: {@link #MAX_PARKED_KEYS} keys are parked. */
+        /** For {@link Action#PAUSE}: {@link #MAX_PARKED_KEYS} keys are already parked. */
         TOO_MANY_KEYS,
-        /** Pause, resume: the queue is not elastic. */
+        /** For {@link Action#PAUSE} and {@link Action#RESUME}: the queue is not elastic. */
         NOT_ELASTIC
     }
 

@@ -23,11 +23,11 @@ public interface LeaderPort extends QueuePort {
      * <p>Before answering an origin for the first time, the leader reads that origin's last {@code Stamp} from the
      * stored messages at or above {@link Resumption#resendFrom}. It keeps the stamp for as long as it leads.
      *
-     * <p>A <i>claim</i> asks to keep a delivery that an earlier leader or lane has made. A granted claim makes the
-     * message an unsettled delivery, and does not raise its delivery count. A claim is refused if the message is gone,
-     * is held by another consumer, or is also claimed from a later leader epoch. It is also refused if it predates a
-     * restart that may have reused its position (the replica set's restart epoch), or if the catalog names another
-     * incarnation as leader.
+     * <p>A <i>claim</i> asks to keep a delivery that was made by an earlier leader, or over a lane that has since
+     * broken. A granted claim makes the message an unsettled delivery, and does not raise its delivery count. A claim
+     * is refused if the message is gone, is held by another consumer, or is also claimed from a later leader epoch. It
+     * is also refused if the queue's only replica has restarted since the delivery, because the position may now belong
+     * to another message. No claim is granted while the catalog does not name this run of the node as the leader.
      *
      * <p>When a new leader epoch begins, every loop of every node resumes, even if it has no consumers or claims. This
      * does not happen when a queue is declared. A leader that succeeds another one delivers nothing, and answers no get
@@ -44,9 +44,10 @@ public interface LeaderPort extends QueuePort {
      *     is {@link PublishOutcome#STALE}.
      * <li>Otherwise, if the number is higher, the message is enqueued or refused. It is marked as redelivered if it was
      *     {@linkplain NumberedPublish#resent resent}.
-     * <li>Otherwise the publish is a repetition. It is confirmed once the log is safe if the message is still in the
-     *     queue, or its number is above the highest that the queue has refused from this origin.
-     * <li>Otherwise it is refused.
+     * <li>Otherwise the publish is a repetition. If the first attempt is known to have been accepted, it is confirmed
+     *     once the log is safe. That is known if the message is still in the queue, or if its number is above the
+     *     highest that the queue has refused from this origin.
+     * <li>Any other repetition is refused.
      * </ul>
      *
      * <p>{@link PublishOutcome#UNREACHABLE} means that this attempt had no effect. It is the answer for an origin that
@@ -75,8 +76,9 @@ public interface LeaderPort extends QueuePort {
     default void settleAll(Loop from, Settlement how, DeliveryHolder holder) {}
 
     /**
-     * Registers an origin's list of unanswered publishes, after it has resumed. Until the origin detaches, a remote
-     * leader may report outcomes to that list instead of to each {@link Publication}.
+     * Registers the list in which an origin keeps its unanswered publishes, after the origin has resumed. Until {@link
+     * #detach} is called, a leader on another node may report outcomes to that list instead of to each {@link
+     * Publication}.
      */
     default void attach(Loop from, PublishLedger ledger) {}
 

@@ -11,7 +11,7 @@ package io.jumpmq.broker.queue.port;
  */
 public record NumberedPublish(
         long origin, long number, boolean resent, boolean awaitsSafety, boolean isStale, Publication publication) {
-    /** A publish that awaits safety and is not stale. */
+    /** Creates a publish that is answered once it is safe, and whose route is not outdated. */
     public NumberedPublish(long origin, long number, boolean resent, Publication publication) {
         this(origin, number, resent, true, false, publication);
     }

@@ -3,7 +3,8 @@ package io.jumpmq.broker.queue.port;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * The event loop of a node from which clients publish and consume.
+ * One event loop of a node, in its role as the client of a queue's leader. It publishes and consumes for the
+ * connections on that loop.
  *
  * @param id a hash of node, incarnation and loop, as in a {@code Stamp}
  * @param loop its index among the node's loops

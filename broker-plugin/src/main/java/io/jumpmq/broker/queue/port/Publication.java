@@ -6,8 +6,9 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.WriteBehindLog;
 
 /**
- * A message in flight to one or several queues, whose publisher waits for their answers. It is created, counted and
- * settled on the publisher's loop, and the queues answer from their own loops.
+ * A message in flight to one or several queues, whose publisher waits for their answers. The queues answer from their
+ * own loops. The answers are collected on the publisher's loop, and the publication is <i>settled</i> there when the
+ * last one has arrived.
  */
 public final class Publication {
     /** Called on the publisher's loop when the last queue has answered. */
@@ -147,7 +148,10 @@ public final class Publication {
         from.send(publisherLoop, answer, this);
     }
 
-    /** As {@link #answer} with an acceptance, but without a message to the publisher's loop if the caller is on it. */
+    /**
+     * Answers {@link PublishOutcome#ACCEPTED}, like {@link #answer}. If the caller is on the publisher's loop, the
+     * answer takes effect at once instead of in a later call.
+     */
     public void accept(Loop from) {
         if (from == publisherLoop) {
             answered(PublishOutcome.ACCEPTED);

@@ -26,7 +26,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     void start(Recovered recovered, long firstPosition);
 
-    /** A new epoch with the same leader has begun: new messages get no lower position than this. */
+    /**
+     * Called when a new leader epoch has begun with the same leader. New messages get this position or a higher one.
+     */
     void continueFrom(long firstPosition);
 
     /**
@@ -45,8 +47,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     KeyOperations keys();
 
     /**
-     * An upper bound for the number of ready and unsettled messages that were enqueued before the ring change of a ring
-     * wait, which is identified by its epoch. Any thread may call it, and the result may be slightly stale.
+     * An upper bound for the number of ready and unsettled messages that a ring wait still waits for: those that were
+     * enqueued before the ring changed. The wait is identified by the queue's epoch, which rises with each such change.
+     * Any thread may call it, and the result may be slightly stale.
      */
     long messagesBefore(long epoch);
 
@@ -88,9 +91,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     void browse(Loop from, long position, Receiver<QueueReply<Browsed>> answer);
 
     /**
-     * Moves browsed messages straight to another queue, and drops each after that queue's confirm: a crash can
-     * duplicate one, but not lose it. The redrive ends at the first failure, after a second, or when it is {@linkplain
-     * #pauseDeadLetters paused}. Any loop may call it.
+     * Moves messages that {@link #browse} has returned straight to another queue, and drops each after that queue's
+     * confirm. So a crash can duplicate a message, but not lose it. The redrive ends at the first failure, when it has
+     * run for one second, or when it is {@linkplain #pauseDeadLetters paused}. Any loop may call it.
      */
     void redrive(Loop from, Redrive redrive, Receiver<QueueReply<Redrive.Result>> answer);
 
@@ -109,8 +112,8 @@ public interface QueueLeader extends LeaderPort, LogListener {
     long resign();
 
     /**
-     * Resigns, answers what still waits as unreachable, and frees its memory. The log keeps the messages. Harmless in
-     * any state.
+     * Resigns, answers all pending requests as unreachable, and frees the queue's memory. The log keeps the messages.
+     * It may be called in any state.
      */
     void abandon();
 }

@@ -116,9 +116,9 @@ public interface QueuePort extends CreditSource {
      * other consumers would get ready messages before the older requeued ones. Deliveries that are still in flight to
      * the channel must be requeued when they arrive, and other consumers wait for them.
      *
-     * @param unsettled the deliveries to requeue. They count as those of a consumer that has crashed, unless {@code
-     *     exit} says that the broker disconnected it. Deliveries that are requeued for another reason must be settled
-     *     right after this call, and other consumers wait for those too
+     * @param unsettled the deliveries to requeue. They are treated as if their consumer had crashed while processing
+     *     them, unless {@code exit} says that the broker disconnected it. To requeue deliveries for another reason,
+     *     leave them out and settle them right after this call; other consumers wait for those too
      * @param closed receives the number of requeued messages once this call and any resulting auto-delete have
      *     finished, or once the outcome is unknown
      */
@@ -170,8 +170,8 @@ public interface QueuePort extends CreditSource {
     }
 
     /**
-     * Answers with a position above all messages that this loop has published to the queue. They stay below that
-     * position even if they are resent after a failover.
+     * Answers with a position that is higher than those of all messages that this loop has published to the queue so
+     * far. That stays true even if they are resent after a failover.
      */
     default void mark(Loop from, Receiver<QueueReply<Long>> answer) {
         stat(
@@ -189,8 +189,8 @@ public interface QueuePort extends CreditSource {
     QueueFigures figures();
 
     /**
-     * This node's publishes that wait for the leader; none for a local queue. Any thread may call it, and the values
-     * may be some seconds old.
+     * The number, size and age of this node's publishes to the queue that are not yet safe on its leader's node; none
+     * for a local queue. Any thread may call it, and the values may be some seconds old.
      */
     default QueueLag lag() {
         return QueueLag.NONE;

@@ -42,9 +42,10 @@ public record Resumed(
     }
 
     /**
-     * Whether an attempt number belongs to a claim whose message the elastic queue does not have. Such a claim only
-     * keeps the bucket with its consumer. It is settled and claimed again like any other delivery, but the message may
-     * be published and delivered again.
+     * Whether an attempt number stands for a claim to a message that the elastic queue does not have. Such a claim only
+     * keeps the message's bucket with the claiming consumer, so that no other consumer gets later messages of the key
+     * meanwhile. The consumer settles it, or claims it again, like any other delivery. The message itself may still be
+     * published and delivered again.
      */
     public static boolean holdsBucketOnly(int attempt) {
         return attempt < GONE;

@@ -19,12 +19,13 @@ public record Resumption(
     public static final long NO_RESENDS = Long.MAX_VALUE;
 
     /**
-     * A consumer that a leader accepted earlier. Among the resumed consumers of one priority, the single active
-     * consumer is the one with the highest {@code servedEpoch}; the others wait in the order of {@code
+     * A consumer that was subscribed before, and is now registered again. Among such consumers of one priority, the one
+     * with the highest {@code servedEpoch} becomes the single active consumer; the others wait in the order of {@code
      * subscribedMillis}.
      *
-     * @param subscriber receives everything but {@link Subscriber#subscribed}, after the answer to the resumption
-     * @param servedEpoch the epoch of its last delivery; -1 if it had none
+     * @param subscriber receives the consumer's events after the resumption is answered. {@link Subscriber#subscribed}
+     *     is not called again
+     * @param servedEpoch the leader epoch of its last delivery; -1 if it had none
      * @param subscribedMillis when it first subscribed, by its node's wall clock
      * @param replaces the number of the suspended consumer in {@link Replaced#consumers} that it replaces, or 0. It
      *     stays active if that consumer was active
@@ -58,7 +59,8 @@ public record Resumption(
      * consumers, and its unsettled deliveries. Removing these consumers does not trigger auto-delete. Deliveries that
      * are claimed stay unsettled, and the others are requeued.
      *
-     * @param deliveries the deliveries that the queue has not recorded under the {@link DeliveryHolder}
+     * @param deliveries unsettled deliveries in addition to those that the queue itself has recorded for the origin's
+     *     {@link DeliveryHolder}
      */
     public record Replaced(
             List<Long> consumers,

@@ -3,8 +3,8 @@ package io.jumpmq.broker.queue.port;
 /**
  * The version of the catalog by which a publish was routed to one queue, so that an outdated route can be refused.
  *
- * @param epoch if the message passed an ordered ring, the queue's epoch in that catalog, which rises whenever such a
- *     ring moves keys to or from the queue; else {@link #CURRENT}
+ * @param epoch if the message passed an ordered ring, how often such rings had moved keys to or from the queue
+ *     according to that catalog (the queue's epoch); else {@link #CURRENT}
  * @param routedAt the index of the last entry of the catalog's log that the router had applied, or {@link #CURRENT} or
  *     {@link #STALE}
  * @param round identifies a series of publishes from a router's loop that must stay in order. Once a node has refused
@@ -15,8 +15,9 @@ public record RouteVersion(long epoch, long routedAt, long round) {
     public static final long CURRENT = Long.MAX_VALUE;
 
     /**
-     * The {@code routedAt} of a publish that must be refused, because an earlier one of its series was. Otherwise it
-     * could overtake that one when it is resent after a failover.
+     * The {@code routedAt} of a publish that must be refused, because an earlier publish with the same {@code round}
+     * was refused. Otherwise, if it were resent after a failover, the new leader could accept it ahead of that earlier
+     * one.
      */
     public static final long STALE = -1;
 

@@ -31,9 +31,12 @@ public enum Settlement {
     RETURN,
     /** The consumer's channel closed while it held only this delivery, so the message counts as failed. */
     ABANDON,
-    /** The consumer's channel closed while it held several deliveries, any of which may have crashed the worker. */
+    /**
+     * The consumer's channel closed while it held several deliveries, any of which may have crashed the consumer's
+     * process.
+     */
     SUSPECT,
-    /** As {@link #SUSPECT}, for the one of those deliveries that is the most likely cause. */
+    /** As {@link #SUSPECT}, for the delivery that is most likely to have crashed the consumer. */
     PRIME_SUSPECT;
 
     /**

@@ -21,7 +21,7 @@ public record Subscription(
         int priority,
         MemberOptions member) {
 
-    /** A subscription without member options. */
+    /** A subscription without the options for elastic queues. */
     public Subscription(String tag, boolean noAck, boolean exclusive, int prefetch, boolean needsCredit, int priority) {
         this(tag, noAck, exclusive, prefetch, needsCredit, priority, MemberOptions.DEFAULT);
     }

@@ -19,7 +19,7 @@ public final class UnackedDeliveries<T> {
     /** Indexed by tag modulo the array's length, which is a power of two. */
     private @Nullable Object[] places = new Object[8];
 
-    /** The deliveries with tags before {@link #oldest}. */
+    /** The old deliveries that were moved out of the ring buffer, by tag. Their tags are below {@link #oldest}. */
     private final NavigableMap<Long, T> aside = new TreeMap<>();
 
     private long oldest = 1;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyState {
     public static final long NO_MESSAGE = -1;
 
-    // Values of dueMillis.
+    // Special values of dueMillis: the key has no retry delay, or it is paused at the delivery limit.
     static final long NOT_DELAYED = Long.MIN_VALUE;
     static final long AT_LIMIT = Long.MAX_VALUE;
 
@@ -39,7 +39,7 @@ public final class KeyState {
         return key.length > StuckKey.MAX_KEY_BYTES ? Arrays.copyOf(key, StuckKey.MAX_KEY_BYTES) : key;
     }
 
-    /** See {@code Backlog.keyId}. */
+    /** The key's hash in an elastic queue, and the message's position in a plain one; see {@code Backlog.keyId}. */
     public long id() {
         return id;
     }

@@ -72,7 +72,8 @@ public final class Retries {
      * Counts a requeued delivery, and puts its message back into the backlog. Returns false instead if the message has
      * exceeded the delivery limit and must be dead-lettered.
      *
-     * @param wasFetched whether it went to a get, which is also how tools look at messages
+     * @param wasFetched whether it was delivered to a {@code basic.get}. Tools also use that to inspect messages, so
+     *     such a requeue without a delay does not list the key as stuck
      */
     public boolean restore(QueueEntry entry, Settlement how, boolean wasFetched, long deliveryLimit, long nowMillis) {
         if (how == Settlement.RELEASE) {
@@ -162,7 +163,7 @@ public final class Retries {
         state.isUncounted = !failed;
     }
 
-    /** Restores the counts that a message had before it was paged out, as it leaves the backlog for a consumer. */
+    /** Restores a message's delivery counts just before it is delivered. They are lost if the message was paged out. */
     public void recall(QueueEntry entry) {
         suspects.recall(entry);
         KeyState state = failureOf(entry);
@@ -205,7 +206,7 @@ public final class Retries {
         return ready.keyId(entry.message(), entry.position());
     }
 
-    // Time.
+    // Timers.
 
     public long nextDueMillis() {
         return Math.min(nextDueMillis, suspects.nextTimeoutMillis());
@@ -279,7 +280,7 @@ public final class Retries {
         List.copyOf(stuck.values()).forEach(this::save);
     }
 
-    // The table of stuck keys.
+    // Maintaining the map of stuck keys.
 
     private KeyState stateOf(long id, byte[] key, long nowMillis) {
         KeyState state = stuck.get(id);

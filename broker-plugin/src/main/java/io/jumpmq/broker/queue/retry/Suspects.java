@@ -32,7 +32,7 @@ public final class Suspects {
     private static final int LAST_ROUND = ALONE_MILLIS.length - 1;
     private static final int SUSPECT_BYTES = 104;
 
-    /** How a suspect was delivered since it last returned. */
+    /** Whether a suspect has been on trial since it was last requeued, and whether that trial timed out. */
     private enum Trial {
         NONE,
         ALONE,
@@ -139,10 +139,10 @@ public final class Suspects {
     }
 
     /**
-     * Notes that a message's worker has died, and returns whether the message counts as the cause.
+     * Notes that a worker has died while it held this message, and returns whether the message counts as the cause.
      *
-     * @param wasFetched whether the message went to a {@code basic.get}. The broker cannot make such a client take it
-     *     alone, so for a suspect that counts as a trial
+     * @param wasFetched whether the message went to a {@code basic.get}. The broker cannot make such a client take only
+     *     one message, so fetching a suspect always counts as a trial
      */
     boolean accuse(QueueEntry entry, Settlement how, boolean wasFetched) {
         boolean wasSuspect = find(entry) != null;

@@ -10,7 +10,10 @@ public enum Balance {
     KEYS,
     /** Buckets move until each member's share of the messages is proportional to its weight. */
     LOAD,
-    /** Buckets have no owners: any member with capacity gets the oldest bucket without a holder. */
+    /**
+     * Buckets have no owners: any member with capacity gets the oldest message among the buckets that no consumer
+     * holds.
+     */
     FREE,
     /** Buckets move only from a member that lags to members that keep up, and return once it has recovered. */
     AUTO;

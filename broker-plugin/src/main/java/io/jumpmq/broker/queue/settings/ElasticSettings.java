@@ -31,7 +31,7 @@ public record ElasticSettings(
         operatorWeights = Map.copyOf(operatorWeights);
     }
 
-    /** See {@link Weights}. */
+    /** The factor that turns the members' weights into whole numbers; see {@link Weights}. */
     public int weightScale() {
         return Weights.scaleOf(operatorWeights.values());
     }

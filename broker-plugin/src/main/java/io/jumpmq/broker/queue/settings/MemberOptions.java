@@ -21,7 +21,7 @@ public record MemberOptions(@Nullable String id, int weight, long token, boolean
     /** The ids of anonymous members start with this, so an {@code x-member-id} must not. */
     public static final String ANONYMOUS_PREFIX = "amq.";
 
-    /** Without assignment headers. */
+    /** Options with {@code assignmentHeaders} false. */
     public MemberOptions(@Nullable String id, int weight, long token) {
         this(id, weight, token, false);
     }

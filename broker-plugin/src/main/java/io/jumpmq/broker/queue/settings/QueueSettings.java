@@ -105,8 +105,9 @@ public record QueueSettings(
     }
 
     /**
-     * Whether the queue works out which delivery crashed a worker, and counts only that one as failed. Other queues
-     * count as RabbitMQ's do: every delivery of a channel that its client closes or loses has failed.
+     * Whether the queue works out which of a crashed consumer's deliveries caused the crash, and counts only that one
+     * as failed. Other queues follow RabbitMQ: when a client closes or loses a channel, all its unsettled deliveries
+     * count as failed.
      */
     public boolean isolatesFailures() {
         return elastic != null || retry.isEnabled();

@@ -45,19 +45,22 @@ public final class Weights {
         return isFraction(weight) ? (Number) (-weight / (double) HUNDREDTHS) : (Number) weight;
     }
 
-    /** The scale of a queue whose operator has set these weights. */
+    /** The factor that turns these weights into whole numbers: 100 if any is a fraction, otherwise 1. */
     public static int scaleOf(Collection<Integer> weights) {
         return weights.stream().anyMatch(Weights::isFraction) ? HUNDREDTHS : 1;
     }
 
-    /** The number that stands for a weight in an assignment. At the scale 100, a weight above 100 counts as 100. */
+    /**
+     * Converts a weight to the whole number that the {@code Assignment} uses, by multiplying it by the scale. At the
+     * scale 100, a weight above 100 counts as 100.
+     */
     public static int scaled(int weight, int scale) {
         return isFraction(weight)
                 ? Math.max(1, -weight * scale / HUNDREDTHS)
                 : Math.min(MemberOptions.MAX_WEIGHT, weight * scale);
     }
 
-    /** The weight that a number in an assignment stands for. */
+    /** The inverse of {@link #scaled}. */
     public static int unscaled(int number, int scale) {
         return number < scale ? -number : number / scale;
     }

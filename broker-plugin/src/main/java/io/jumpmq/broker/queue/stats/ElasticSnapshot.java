@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An elastic queue at one moment, for operators. Immutable, so any thread may look up keys and compute previews on it.
  *
- * @param weightScale the {@linkplain Weights scale} of the assignment's weights
- * @param members the present and the remembered members, the oldest first
+ * @param weightScale the factor by which the members' weights are multiplied in the assignment; see {@link Weights}
+ * @param members the current members, and the absent ones that the queue still remembers, the oldest first
  * @param buckets by number
  */
 public record ElasticSnapshot(

@@ -31,7 +31,7 @@ public record StuckKey(
         int waitingAtMost) {
     public static final int MAX_KEY_BYTES = 1024;
 
-    /** A stuck key with {@code isUncounted} false. */
+    /** Creates a stuck key with {@code isUncounted} false. */
     public StuckKey(
             byte[] key,
             State state,

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * Whether an elastic queue keeps up, and if not, the main reason.
  *
  * @param neededConsumers about how many consumers of the typical speed the queue needs. Parked keys do not count, and
- *     it never exceeds the buckets with work
- * @param lagMillis the age of the oldest message that waits for a consumer, in the queue or in a prefetch
+ *     it never exceeds the number of buckets that have messages
+ * @param lagMillis the age of the oldest message that waits for a consumer, in the queue or in a prefetch buffer
  * @param member the member that is slow, is busy or has the hot key; else null
  * @param bucket the bucket of the hot key; else -1
  */
@@ -39,7 +39,10 @@ public record Verdict(
         }
     }
 
-    /** The verdict for a queue that also has stuck keys. A lag is the more urgent finding, so it stays. */
+    /**
+     * This verdict, adjusted for a queue that also has stuck keys. A verdict that reports a lag is not changed, because
+     * a lag is more urgent.
+     */
     public Verdict withStuckKeys() {
         return kind == Kind.KEEPS_UP ? new Verdict(Kind.STUCK_KEYS, neededConsumers, lagMillis, null, -1) : this;
     }

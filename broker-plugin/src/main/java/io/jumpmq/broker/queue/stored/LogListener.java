@@ -101,7 +101,7 @@ public interface LogListener {
             return bucket == STATE;
         }
 
-        /** See {@link Message#withoutBody}. */
+        /** A copy that does not keep the message's body in memory; see {@link Message#withoutBody}. */
         public Stored withoutBody() {
             return new Stored(
                     position,
@@ -137,11 +137,12 @@ public interface LogListener {
      * @param last the position of the last one
      * @param seen entries up to this position may have been delivered before
      * @param dead the messages that have died
-     * @param ready the other messages, by ascending priority. A priority is not capped at the queue's maximum, and is
-     *     only as exact as the queue's settings require; {@code MessageLog.load} selects by the same values
+     * @param ready the other messages, grouped by ascending priority. A group's priority may exceed the queue's
+     *     maximum, and priorities that the queue treats alike may share a group. {@code MessageLog.load} selects
+     *     messages by these same values
      * @param buckets the ready messages that have a bucket
-     * @param table the assignment table that {@code MessageLog.saveTable} saved last; null if there is none, or it was
-     *     lost
+     * @param table an elastic queue's table of bucket owners, as {@code MessageLog.saveTable} saved it last; null if
+     *     there is none, or it was lost
      * @param states the ascending positions of the state records, which the other fields leave out
      */
     @SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.

@@ -1,10 +1,10 @@
 package io.jumpmq.broker.queue.stored;
 
 /**
- * How far a replica has caught up: it holds everything that the leader of this leader epoch had written up to this
- * step.
+ * How far a replica has caught up: it holds everything that the leader of the given leader epoch had written by the
+ * given {@code step}.
  *
- * @param step a counter of the event loop turns in which that leader wrote to the queue's log
+ * @param step counts the event loop turns in which that leader wrote to the queue's log
  */
 public record Progress(long epoch, long step) implements Comparable<Progress> {
     /** The progress of a replica that has recorded none. */
